@@ -3,6 +3,7 @@ package io.raftqueue.internal.consensus;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,9 @@ public final class Consensus {
             RaftStorage storage,
             RaftOutbox outbox,
             ConsensusListener listener,
-            RandomGenerator random) {
-        this(options, self, storage, outbox, listener, random, new RaftRules());
+            RandomGenerator random,
+            RaftEngine.Factory engine) {
+        this(options, self, storage, outbox, listener, random, engine, new RaftRules());
     }
 
     Consensus(
@@ -38,8 +40,9 @@ public final class Consensus {
             RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random,
+            RaftEngine.Factory engine,
             RaftRules rules) {
-        this.server = new Server(options, self, storage, outbox, listener, random, rules);
+        this.server = new Server(options, self, storage, outbox, listener, random, engine, rules);
     }
 
     /**
@@ -279,6 +282,11 @@ public final class Consensus {
      */
     public SnapshotPoint snapshotPoint(long index) {
         return server.snapshotPoint(index);
+    }
+
+    /** Passes a committed entry through the engine to the state machine, which may call this object. */
+    public void apply(Entry entry, Consumer<Entry> stateMachine) {
+        server.engine.apply(entry, stateMachine);
     }
 
     public RaftRole role() {

@@ -3,7 +3,6 @@ package io.raftqueue.internal.consensus;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteResponse;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
-import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -13,12 +12,14 @@ import java.util.UUID;
  * they have a live leader (thesis 4.2.3, 6.2). The voters are those in the newest configuration of the candidate's own
  * log, identified by incarnation. A server also votes if its own log does not yet list it as a voter, because the
  * candidate's log may be newer (thesis 4.2.1).
+ *
+ * <p>This class decides when an election starts. The {@link RaftEngine} grants and counts its votes.
  */
 final class Election {
     private static final int MAX_BACKOFF_DOUBLINGS = 3;
 
     private final Server server;
-    private final Set<UUID> granted = new LinkedHashSet<>();
+    private final Set<UUID> preVotes = new LinkedHashSet<>();
     private long deadline;
     private boolean yielded;
     /**
@@ -81,9 +82,9 @@ final class Election {
         yielded = false;
         long heartbeatNanos = server.options.heartbeatInterval().toNanos();
         deadline = server.randomDeadline(heartbeatNanos, 2 * heartbeatNanos);
-        granted.clear();
-        granted.add(server.self);
-        if (hasQuorum()) {
+        preVotes.clear();
+        preVotes.add(server.self);
+        if (isQuorum(preVotes)) {
             campaign(false);
             return;
         }
@@ -99,30 +100,23 @@ final class Election {
         long heartbeatNanos = server.options.heartbeatInterval().toNanos() << campaigns;
         campaigns = Math.min(campaigns + 1, MAX_BACKOFF_DOUBLINGS);
         deadline = server.randomDeadline(heartbeatNanos, 3 * heartbeatNanos);
-        granted.clear();
-        granted.add(server.self);
-        if (hasQuorum()) {
-            becomeLeader();
-            return;
-        }
-        long last = server.storage.lastIndex();
-        broadcast(new VoteRequest(server.term(), last, server.storage.termAt(last), transfer));
+        server.engine.requestVotes(transfer);
     }
 
-    private void becomeLeader() {
+    void becomeLeader() {
         campaigns = 0;
         server.becomeLeader();
     }
 
-    private boolean hasQuorum() {
+    boolean isQuorum(Set<UUID> voters) {
         int votes = 0;
-        for (UUID voter : granted) {
+        for (UUID voter : voters) {
             votes += server.countsTowardsQuorum(voter) ? 1 : 0;
         }
         return votes >= server.majority();
     }
 
-    private void broadcast(RaftMessage request) {
+    void broadcast(RaftMessage request) {
         Configuration c = server.configuration();
         if (c == null) {
             return;
@@ -135,7 +129,7 @@ final class Election {
     }
 
     /** Whether the candidate's log is at least as up to date as this server's (paper, 5.4.1). */
-    private boolean isUpToDate(long lastIndex, long lastTerm) {
+    boolean isUpToDate(long lastIndex, long lastTerm) {
         long localIndex = server.storage.lastIndex();
         long localTerm = server.storage.termAt(localIndex);
         return !server.rules.votersCompareLogs()
@@ -160,8 +154,8 @@ final class Election {
         if (r.term() > server.term()) {
             server.advanceTerm(r.term(), null);
         } else if (server.role == RaftRole.PRE_CANDIDATE && r.granted() && r.campaignTerm() == server.term() + 1) {
-            granted.add(from);
-            if (hasQuorum()) {
+            preVotes.add(from);
+            if (isQuorum(preVotes)) {
                 campaign(false);
             }
         }
@@ -172,33 +166,16 @@ final class Election {
         if (r.term() > server.term() && !transfer && server.rules.sticksToLiveLeader() && server.hasLiveLeader()) {
             return; // a partitioned or removed server must not disrupt a live leader
         }
-        boolean canVote = r.term() > server.term()
-                || (r.term() == server.term()
-                        && (!server.rules.votesOnce()
-                                || server.storage.votedFor() == null
-                                || from.equals(server.storage.votedFor())));
-        boolean grant = canVote && isUpToDate(r.lastIndex(), r.lastTerm());
-        if (r.term() > server.term()) {
-            server.advanceTerm(r.term(), grant ? from : null);
-        } else if (grant && server.storage.votedFor() == null) {
-            server.storage.saveTermAndVote(r.term(), from);
-        }
-        if (grant) {
+        if (server.engine.onVoteRequest(from, r) && isUpToDate(r.lastIndex(), r.lastTerm())) {
             restartTimer();
         }
-        server.send(from, new VoteResponse(server.term(), grant));
     }
 
-    void onVoteResponse(UUID from, VoteResponse r) {
+    void onVoteResponse(UUID from, RaftMessage r) {
         if (r.term() > server.term()) {
             server.advanceTerm(r.term(), null);
-        } else if (server.role == RaftRole.CANDIDATE
-                && r.granted()
-                && (r.term() == server.term() || !server.rules.dropsVotesOfOtherTerms())) {
-            granted.add(from);
-            if (hasQuorum()) {
-                becomeLeader();
-            }
+        } else if (server.role == RaftRole.CANDIDATE) {
+            server.engine.onVote(from, r);
         }
     }
 

@@ -1,16 +1,14 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.consensus.RaftMessage.HeartbeatResponse;
-import java.util.List;
 import java.util.UUID;
 
 /**
- * The follower's side of log replication (paper, 5.3), also used by learners: runs the consistency check, truncates,
- * appends, acknowledges and commits. {@link #flush} sends one response for all preceding requests.
+ * The follower's side of log replication (paper, 5.3), also used by learners: passes requests to the engine, and
+ * acknowledges and commits what it matched. {@link #flush} sends one response for all preceding requests.
  */
 final class FollowerLog {
     private final Server server;
@@ -51,12 +49,15 @@ final class FollowerLog {
             return;
         }
         long prev = r.prevIndex();
-        if (prev > server.commitIndex && server.storage.termAt(prev) != r.prevTerm()) {
-            reject(from, r);
+        checkAgainstCommitted(prev, r.prevTerm());
+        for (Entry e : r.entries()) {
+            checkAgainstCommitted(e.index(), e.term());
+        }
+        long matched = server.engine.onAppend(from, r);
+        if (matched == RaftEngine.REJECTED) {
+            onLeaderCommit(r.commitIndex());
             return;
         }
-        checkAgainstCommitted(prev, r.prevTerm());
-        long matched = maybeAppend(prev, r.entries());
         server.time.onLeaderTime(
                 r.term(), r.time()); // if these are this leader's first entries, its time is accepted only now
         if (matched < prev + r.entries().size()) {
@@ -120,41 +121,7 @@ final class FollowerLog {
         return blockedBytes > 0;
     }
 
-    /**
-     * Skips entries that are already present, truncates the log at the first conflict, and appends the rest if there is
-     * space. Returns the last index at which the logs match.
-     */
-    private long maybeAppend(long prev, List<Entry> entries) {
-        RaftStorage storage = server.storage;
-        long last = storage.lastIndex();
-        int existing = 0;
-        while (existing < entries.size()) {
-            Entry e = entries.get(existing);
-            checkAgainstCommitted(e.index(), e.term());
-            boolean same = e.index() <= server.commitIndex
-                    || (e.index() <= last && storage.termAt(e.index()) == e.term())
-                    || (e.index() <= last && existing > 0 && !server.rules.comparesEveryTerm());
-            if (!same) {
-                break;
-            }
-            existing++;
-        }
-        if (existing == entries.size()) {
-            return prev + existing;
-        }
-        List<Entry> newEntries = entries.subList(existing, entries.size());
-        long from = newEntries.get(0).index();
-        if (from <= last) {
-            truncate(from);
-        }
-        if (!storage.tryAppend(newEntries)) {
-            return from - 1;
-        }
-        server.appended(newEntries);
-        return prev + entries.size();
-    }
-
-    private void truncate(long from) {
+    void truncate(long from) {
         if (from <= server.commitIndex) {
             throw new IllegalStateException("the leader of term " + server.term() + " contradicts entry " + from
                     + ", which is committed here (up to " + server.commitIndex
@@ -164,21 +131,6 @@ final class FollowerLog {
         ackedDurable = Math.min(ackedDurable, from - 1);
     }
 
-    /**
-     * Rejects an append that failed the consistency check. The hint skips terms that the leader cannot have, so that it
-     * needs few probes (paper, end of 5.3).
-     */
-    private void reject(UUID from, AppendRequest r) {
-        long hint = TermSearch.lastAtMost(
-                server.storage,
-                Math.min(r.prevIndex() - 1, server.storage.lastIndex()),
-                r.prevTerm(),
-                server.commitIndex);
-        server.send(
-                from, new AppendRejected(server.term(), r.prevIndex(), hint, Math.max(0, server.storage.termAt(hint))));
-        onLeaderCommit(r.commitIndex());
-    }
-
     private void onLeaderCommit(long index) {
         leaderCommit = Math.max(leaderCommit, index);
         commit();
@@ -186,7 +138,7 @@ final class FollowerLog {
 
     private void commit() {
         long trusted = server.rules.trustsOnlyVerified() ? verified : server.storage.lastIndex();
-        server.commitTo(Math.min(leaderCommit, trusted));
+        server.engine.commitTo(Math.min(leaderCommit, trusted));
     }
 
     private long ackIndex() {

@@ -12,6 +12,7 @@ import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.consensus.RaftMessage.TimeoutNow;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
+import io.raftqueue.internal.consensus.RaftMessage.VoteWithLog;
 import java.util.UUID;
 
 /** Validates the addresses and terms of incoming messages (paper, 5.1) and dispatches them. */
@@ -38,8 +39,8 @@ final class Inbox {
             server.election.onPreVoteResponse(from, r);
         } else if (m instanceof VoteRequest r) {
             server.election.onVoteRequest(from, r);
-        } else if (m instanceof VoteResponse r) {
-            server.election.onVoteResponse(from, r);
+        } else if (m instanceof VoteResponse || m instanceof VoteWithLog) {
+            server.election.onVoteResponse(from, m);
         } else if (m instanceof AppendRequest || m instanceof Heartbeat) {
             stepFollower(from, m);
         } else if (m instanceof TimeoutNow) {
@@ -79,6 +80,7 @@ final class Inbox {
                 || m instanceof AppendRejected
                 || m instanceof HeartbeatResponse
                 || m instanceof VoteResponse
+                || m instanceof VoteWithLog
                 || m instanceof PreVoteResponse;
     }
 

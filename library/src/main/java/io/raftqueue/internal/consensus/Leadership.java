@@ -249,17 +249,9 @@ final class Leadership {
         return acks >= server.majority();
     }
 
-    /**
-     * Commits the entries that are durable on a quorum, if the last of them is from this term (paper, 5.3 and 5.4.2).
-     */
     private void commit() {
-        long index = quorumIndex(
-                server.rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
-        if (index > server.commitIndex
-                && (server.storage.termAt(index) == term || !server.rules.commitsOnlyCurrentTerm())) {
-            server.commitTo(index);
-            proposals.committed(index);
-        }
+        server.engine.commitReplicated();
+        proposals.committed(server.commitIndex);
         if (!servingReported && serving()) {
             servingReported = true;
             server.listener.serving(term);
@@ -270,7 +262,7 @@ final class Leadership {
      * Returns the highest index replicated on a quorum, given that this server has the log up to {@code localIndex}; 0
      * if too few voters are known.
      */
-    private long quorumIndex(long localIndex) {
+    long quorumIndex(long localIndex) {
         int majority = server.majority();
         long[] matchIndexes = new long[followers.size() + 1];
         int voters = 0;

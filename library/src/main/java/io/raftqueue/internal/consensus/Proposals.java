@@ -39,7 +39,7 @@ final class Proposals {
             return true;
         }
         List<Entry> entries = buffer;
-        if (!server.storage.hasSpaceFor(bufferBytes) || !server.storage.tryAppend(entries)) {
+        if (!server.storage.hasSpaceFor(bufferBytes) || !server.engine.append(entries)) {
             return false;
         }
         buffer = new ArrayList<>();

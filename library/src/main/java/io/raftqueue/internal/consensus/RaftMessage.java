@@ -26,6 +26,9 @@ public sealed interface RaftMessage {
 
     record VoteResponse(long term, boolean granted) implements RaftMessage {}
 
+    /** A vote of jgroups-raft, in which the candidate compares the logs: it names the voter's last entry. */
+    record VoteWithLog(long term, long lastIndex, long lastTerm) implements RaftMessage {}
+
     /**
      * AppendEntries (paper, 5.3): replicates entries, or probes whether the logs match.
      *

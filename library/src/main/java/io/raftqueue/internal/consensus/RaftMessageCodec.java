@@ -12,6 +12,7 @@ import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.consensus.RaftMessage.TimeoutNow;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
+import io.raftqueue.internal.consensus.RaftMessage.VoteWithLog;
 import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.RecordTable;
 import io.raftqueue.internal.wire.WireReader;
@@ -77,7 +78,11 @@ public final class RaftMessageCodec {
             .add(
                     ReadResponse.class,
                     (m, out) -> out.putLong(m.readId()).putLong(m.index()),
-                    in -> new ReadResponse(in.getLong(), in.getLong(), in.getLong()));
+                    in -> new ReadResponse(in.getLong(), in.getLong(), in.getLong()))
+            .add(
+                    VoteWithLog.class,
+                    (m, out) -> out.putLong(m.lastIndex()).putLong(m.lastTerm()),
+                    in -> new VoteWithLog(in.getLong(), in.getLong(), in.getLong()));
 
     private RaftMessageCodec() {}
 

@@ -2,7 +2,6 @@ package io.raftqueue.internal.consensus;
 
 import io.raftqueue.internal.consensus.FollowerStatus.State;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
-import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import java.util.List;
 
 /**
@@ -67,9 +66,7 @@ final class Replication {
             server.listener.snapshotNeeded(f.member, leadership.term);
             return;
         }
-        server.send(
-                f.member.incarnation(),
-                new AppendRequest(leadership.term, prev, prevTerm, server.commitIndex, server.time.last(), entries));
+        server.engine.replicate(f.member.incarnation(), prev, prevTerm, entries);
         f.commitSent = server.commitIndex;
         if (entries.isEmpty()) {
             f.probing = true;
@@ -108,8 +105,8 @@ final class Replication {
         if (!current || stale || r.prevIndex() <= f.match) {
             return;
         }
-        long hint = TermSearch.lastAtMost(
-                server.storage, Math.min(r.hintIndex(), r.prevIndex() - 1), r.hintTerm(), f.match);
+        long mayMatch = server.engine.onRejected(f.member.incarnation(), r);
+        long hint = TermSearch.lastAtMost(server.storage, Math.min(mayMatch, r.prevIndex() - 1), r.hintTerm(), f.match);
         f.becomeProbe(Math.max(hint, f.match) + 1);
     }
 

@@ -18,6 +18,8 @@ final class Server {
     final FollowerLog followerLog;
     final Reads reads;
     final Inbox inbox;
+    final RaftEngine engine;
+    private final RaftEngine.Factory engines;
     private final RaftOutbox outbox;
     private @Nullable SnapshotPoint snapshot;
 
@@ -40,6 +42,7 @@ final class Server {
             RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random,
+            RaftEngine.Factory engines,
             RaftRules rules) {
         this.options = options;
         this.self = self;
@@ -52,11 +55,13 @@ final class Server {
         this.followerLog = new FollowerLog(this);
         this.reads = new Reads(this);
         this.inbox = new Inbox(this);
+        this.engines = engines;
+        this.engine = engines.create(new RaftHost(this));
     }
 
     /** Returns a new, unstarted server with the same dependencies. */
     Server recreate() {
-        return new Server(options, self, storage, outbox, listener, random, rules);
+        return new Server(options, self, storage, outbox, listener, random, engines, rules);
     }
 
     long term() {
@@ -129,7 +134,11 @@ final class Server {
      * them.
      */
     void advanceTerm(long term, @Nullable UUID vote) {
-        storage.saveTermAndVote(term, vote);
+        engine.enterTerm(term, vote);
+        onNewTerm();
+    }
+
+    void onNewTerm() {
         followerLog.resetForNewTerm();
         become(passiveRole());
         setLeader(null);
@@ -169,6 +178,7 @@ final class Server {
     void setLeader(@Nullable UUID next) {
         if (next == null ? leader != null : !next.equals(leader)) {
             leader = next;
+            engine.onClusterChanged();
             reads.leaderChanged();
             listener.leaderChanged(next, term());
         }
@@ -231,6 +241,7 @@ final class Server {
     }
 
     void configurationChanged() {
+        engine.onClusterChanged();
         if (role == RaftRole.LEADER) {
             if (leadership != null) {
                 leadership.membersChanged();
@@ -265,6 +276,7 @@ final class Server {
         }
         readTime();
         readConfigurations(Math.max(storage.firstIndex(), commitIndex + 1), storage.lastIndex());
+        engine.onLogLoaded();
         followerLog.resetForNewTerm();
         configurationChanged();
         election.start();
@@ -319,6 +331,7 @@ final class Server {
             readConfigurations(s.index() + 1, storage.lastIndex());
         }
         commitIndex = s.index();
+        engine.onLogLoaded();
         configurationChanged();
         followerLog.snapshotInstalled(s.index());
     }

@@ -17,6 +17,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,7 @@ final class Applier {
 
     private final ReplicaCore core;
     private final UUID self;
+    private final Consumer<Entry> stateMachine = this::apply;
     private QueueState state = new QueueState();
     private boolean replayed;
 
@@ -117,7 +119,7 @@ final class Applier {
         long bytes = 0;
         for (Entry entry : core.log.entries(applied + 1, lastToApply, MAX_BYTES_PER_BATCH)) {
             bytes += entry.payload().length;
-            apply(entry);
+            core.consensus.apply(entry, stateMachine);
             replayForecast.onProgress(entry.index());
         }
         core.reads.onApplied(state.appliedIndex());

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.LocalNode;
@@ -28,6 +29,7 @@ import java.util.random.RandomGenerator;
 public record Environment(
         LocalNode self,
         ConsensusOptions consensus,
+        RaftEngine.Factory engine,
         SegmentedLog log,
         PeerNetwork network,
         Executor completions,

@@ -8,6 +8,7 @@ import io.raftqueue.internal.consensus.ConsensusListener;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftOutbox;
@@ -55,7 +56,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
                 RaftStorage storage,
                 RaftOutbox outbox,
                 ConsensusListener listener,
-                RandomGenerator random);
+                RandomGenerator random,
+                RaftEngine.Factory engine);
     }
 
     final Environment env;
@@ -107,7 +109,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         this.stateWatcher = new StateWatcher(log, env.events(), takes);
         this.headerSizes = stateWatcher.headerSizes;
         this.applier = new Applier(this);
-        this.consensus = consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random());
+        this.consensus =
+                consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
         this.heap = new HeapCapacity(env.heap(), env.nanoTime());

@@ -2,22 +2,24 @@ package io.raftqueue.internal.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the directed scenarios: each defect listed in jgroups-raft.md, tried against this consensus module. */
+/** Runs the directed scenarios: each defect listed in jgroups-raft.md, tried against both engines. */
 @Tag("deterministic")
 class ConsensusScenariosTest {
-    static List<RaftScenario> stories() {
-        return RaftScenario.all();
+    static Stream<Arguments> stories() {
+        return Stream.of(SimulatedEngine.values())
+                .flatMap(engine -> RaftScenario.all().stream().map(scenario -> Arguments.of(engine, scenario)));
     }
 
     @ParameterizedTest
     @MethodSource("stories")
-    void holds(RaftScenario scenario) {
-        String failure = scenario.run(new RaftRules());
+    void holds(SimulatedEngine engine, RaftScenario scenario) {
+        String failure = scenario.run(engine.rules());
         System.out.printf(
                 "%-14s %s: %s%n", scenario.row(), scenario.description(), failure == null ? "holds" : failure);
         assertThat(failure).isNull();

@@ -57,6 +57,20 @@ final class ElectionScenarios {
 
     private ElectionScenarios() {}
 
+    /** The vote of a server whose log has only the first entry. */
+    private static RaftMessage vote(RaftRules rules, long term) {
+        return SimulatedEngine.of(rules) == SimulatedEngine.BUILT_IN
+                ? new RaftMessage.VoteResponse(term, true)
+                : new RaftMessage.VoteWithLog(term, 1, 1);
+    }
+
+    /** jgroups-raft refuses a vote by not responding. */
+    private static List<RaftMessage> refusal(RaftRules rules, long term) {
+        return SimulatedEngine.of(rules) == SimulatedEngine.BUILT_IN
+                ? List.of(new RaftMessage.VoteResponse(term, false))
+                : List.of();
+    }
+
     private static void noAckToAnOldLeader(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
@@ -90,7 +104,8 @@ final class ElectionScenarios {
                 for (SimulatedServer from : c.servers) {
                     while (c.network.pending(from.slot, to.slot)) {
                         Envelope e = c.network.poll(from.slot, to.slot, false);
-                        if (e.message() instanceof RaftMessage.VoteResponse) {
+                        if (e.message() instanceof RaftMessage.VoteResponse
+                                || e.message() instanceof RaftMessage.VoteWithLog) {
                             late.add(new Late(millis + 1_400, to.slot, e));
                         } else {
                             c.deliver(to.slot, e);
@@ -146,9 +161,9 @@ final class ElectionScenarios {
         a.tick();
         a.receive(envelope(a, b, new RaftMessage.PreVoteResponse(2, 3, true)));
         assertThat(a.consensus.term()).isEqualTo(3);
-        a.receive(envelope(a, b, new RaftMessage.VoteResponse(2, true)));
+        a.receive(envelope(a, b, vote(rules, 2)));
         assertThat(a.consensus.role()).as("role after a late vote of term 2").isEqualTo(RaftRole.CANDIDATE);
-        a.receive(envelope(a, b, new RaftMessage.VoteResponse(3, true)));
+        a.receive(envelope(a, b, vote(rules, 3)));
         assertThat(a.consensus.role()).isEqualTo(RaftRole.LEADER);
     }
 
@@ -161,9 +176,7 @@ final class ElectionScenarios {
         a.start();
         c.network.drop(0, 2);
         a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
-        assertThat(c.network.link(0, 2))
-                .extracting(e -> e.message())
-                .containsExactly(new RaftMessage.VoteResponse(5, false));
+        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(rules, 5));
         assertThat(a.consensus.term()).isEqualTo(5);
     }
 
@@ -172,8 +185,8 @@ final class ElectionScenarios {
         SimulatedServer a = c.server(0);
         a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
-        assertThat(c.network.link(0, 1)).extracting(e -> e.message()).contains(new RaftMessage.VoteResponse(5, true));
-        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).contains(new RaftMessage.VoteResponse(5, false));
+        assertThat(c.network.link(0, 1)).extracting(e -> e.message()).contains(vote(rules, 5));
+        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(rules, 5));
     }
 
     private static void termOnlyGrows(RaftRules rules) {

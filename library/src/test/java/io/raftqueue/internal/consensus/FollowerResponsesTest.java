@@ -36,7 +36,8 @@ class FollowerResponsesTest {
             storage,
             (envelope, member) -> responses.add(envelope.message()),
             new NoOpConsensusListener(),
-            new SplittableRandom(1));
+            new SplittableRandom(1),
+            SimulatedEngine.DEFAULT.newFactory("self"));
 
     private void receive(RaftMessage message) {
         follower.receive(new Envelope(CLUSTER, LEADER, SELF, message), 1);

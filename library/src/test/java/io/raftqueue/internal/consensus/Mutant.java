@@ -190,8 +190,9 @@ public enum Mutant {
             RaftStorage storage,
             RaftOutbox outbox,
             ConsensusListener listener,
-            RandomGenerator random) {
-        return new Consensus(options, self, storage, outbox, listener, random, rules);
+            RandomGenerator random,
+            RaftEngine.Factory engine) {
+        return new Consensus(options, self, storage, outbox, listener, random, engine, rules);
     }
 
     /** Returns the first scenario that catches this mutant, with the reason, or null if none does. */

@@ -51,7 +51,8 @@ class RaftMessageCodecTest {
                         "000000000000000600000000000000070000000000000008"),
                 golden("0a", new RaftMessage.TimeoutNow(5), ""),
                 golden("0b", new RaftMessage.ReadRequest(5, -1), "ffffffffffffffff"),
-                golden("0c", new RaftMessage.ReadResponse(5, 6, 7), "00000000000000060000000000000007"));
+                golden("0c", new RaftMessage.ReadResponse(5, 6, 7), "00000000000000060000000000000007"),
+                golden("0d", new RaftMessage.VoteWithLog(5, 6, 7), "00000000000000060000000000000007"));
     }
 
     private static Arguments golden(String tag, RaftMessage message, String body) {

@@ -173,6 +173,7 @@ final class ReplicationScenarios {
         s2.crash();
         c.network.drop(s1.slot, s3.slot);
         c.network.drop(s1.slot, s4.slot);
+        c.network.drop(s1.slot, s5.slot);
         s5.start();
         c.elect(s5);
         s1.start();
@@ -253,6 +254,7 @@ final class ReplicationScenarios {
                 (e, m) -> sent.add(e.message()),
                 new NoOpConsensusListener(),
                 new SplittableRandom(1),
+                SimulatedEngine.of(rules).newFactory("a"),
                 rules);
         consensus.start(null, 0);
         consensus.tick(0);

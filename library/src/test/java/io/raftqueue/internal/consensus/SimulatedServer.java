@@ -73,6 +73,7 @@ final class SimulatedServer implements ConsensusListener {
                 (envelope, to) -> cluster.network.send(this, envelope, to),
                 this,
                 new SplittableRandom(cluster.random.nextLong()),
+                SimulatedEngine.of(cluster.rules).newFactory(name()),
                 cluster.rules);
         sampledAt = now();
         consensus.start(s == null ? null : s.point(), now());

@@ -7,6 +7,7 @@ import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.DataDirectory;
@@ -65,6 +66,7 @@ public final class IsolatedCore {
         return new Environment(
                 new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
                 ConsensusOptions.defaults(),
+                RaftEngine.BUILT_IN,
                 log,
                 new PeerNetwork() {
                     @Override

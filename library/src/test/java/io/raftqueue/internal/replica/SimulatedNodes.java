@@ -6,6 +6,7 @@ import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.ReadRequest;
 import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import io.raftqueue.internal.log.LogFailedException;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.NoSpaceException;
@@ -82,6 +83,8 @@ final class SimulatedNodes {
     UnaryOperator<PeerMessage.@Nullable Envelope> interceptor = UnaryOperator.identity();
 
     ReplicaCore.ConsensusFactory consensusFactory = Consensus::new;
+
+    SimulatedEngine engine = SimulatedEngine.DEFAULT;
     /** Whether wiped members may temporarily form a separate cluster. Only members of the first cluster are checked. */
     boolean allowsSecondCluster;
 

@@ -5,6 +5,7 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.jgroups.RaftChannel;
@@ -135,6 +136,7 @@ final class ReplicaStack {
                             options.begin(),
                             directory::adoptCluster),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
+                    RaftEngine.BUILT_IN,
                     log,
                     network,
                     completions,

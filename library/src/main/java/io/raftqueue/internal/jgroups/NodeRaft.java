@@ -1,0 +1,264 @@
+package io.raftqueue.internal.jgroups;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import org.jgroups.Address;
+import org.jgroups.Event;
+import org.jgroups.protocols.raft.Log;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.protocols.raft.Role;
+import org.jgroups.raft.Options;
+import org.jgroups.raft.StateMachine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code RAFT} protocol as applications see it through a {@code RaftHandle} or JMX, on either engine: role listeners,
+ * appends through the node's session, and the refusal of operations that would bypass the node. Thread-safe.
+ */
+public abstract class NodeRaft extends RAFT {
+
+    /** Replaces the superclass's list, which must not be modified during a notification. */
+    private final List<RoleChange> listeners = new CopyOnWriteArrayList<>();
+
+    /** Runs application code, which would stall the node if it blocked on the Raft thread. */
+    volatile Executor callbacks = Runnable::run;
+
+    /** Chains the notifications, so that role changes are delivered in order. */
+    @GuardedBy("this")
+    private CompletableFuture<?> notifications = CompletableFuture.completedFuture(null);
+
+    /** The consensus module starts as a learner. */
+    @GuardedBy("this")
+    private io.raftqueue.Role last = io.raftqueue.Role.LEARNER;
+
+    protected NodeRaft(String name) {
+        raft_id = name;
+    }
+
+    protected abstract RaftChannel.Node node();
+
+    /** Whether the caller is the engine, which may change the term, the vote and the leader. */
+    protected abstract boolean isEngineThread();
+
+    /** Sets the executor that runs listeners and completes futures. */
+    public void setCallbacks(Executor executor) {
+        callbacks = executor;
+    }
+
+    @Override
+    public void init() {}
+
+    @Override
+    public @Nullable Object up(Event event) {
+        return up_prot.up(event);
+    }
+
+    @Override
+    public @Nullable Object down(Event event) {
+        return down_prot.down(event);
+    }
+
+    /** Sets the state machine. Unlike the original, this does not load its state: the node does that when it starts. */
+    @Override
+    public RAFT stateMachine(StateMachine machine) {
+        if (state_machine != null) {
+            throw new UnsupportedOperationException("a node has its own state machine: its queues");
+        }
+        state_machine = machine;
+        return this;
+    }
+
+    @Override
+    public RAFT addRoleListener(RoleChange listener) {
+        listeners.add(listener);
+        return this;
+    }
+
+    @Override
+    public RAFT remRoleListener(RoleChange listener) {
+        listeners.remove(listener);
+        return this;
+    }
+
+    /** Notifies the role listeners. There are no notifications after a shutdown. */
+    public synchronized void roleChanged(io.raftqueue.Role to) {
+        io.raftqueue.Role from = last;
+        if (from == io.raftqueue.Role.SHUTDOWN) { // the raft thread may finish its batch after that
+            return;
+        }
+        last = to;
+        if (role(from) != role(to)) {
+            for (RoleChange listener : listeners) {
+                notifications =
+                        notifications.handleAsync((before, failure) -> notifyListener(listener, role(to)), callbacks);
+            }
+        }
+    }
+
+    private Role notifyListener(RoleChange listener, Role role) {
+        try {
+            listener.roleChanged(role);
+        } catch (RuntimeException | Error e) {
+            log.warn("a role listener threw an exception; it still gets later changes", e);
+        }
+        return role;
+    }
+
+    /** The role for jgroups-raft, which has none for candidates and closed nodes: both are shown as followers. */
+    static Role role(io.raftqueue.Role role) {
+        return switch (role) {
+            case LEADER -> Role.Leader;
+            case LEARNER -> Role.Learner;
+            case FOLLOWER, CANDIDATE, SHUTDOWN -> Role.Follower;
+        };
+    }
+
+    /** The superclass creates its queue in {@link #init}, and nothing is ever put in it here. */
+    @Override
+    public int processingQueueSize() {
+        return 0;
+    }
+
+    @Override
+    public long currentLogSize() {
+        return logSizeInBytes();
+    }
+
+    @Override
+    public String dumpLog() {
+        return dumpLog(Long.MAX_VALUE);
+    }
+
+    @Override
+    public String dumpLog(long newest) {
+        var lines = new StringBuilder();
+        long last = log().lastAppended();
+        log().forEach(
+                        (entry, index) -> lines.append(
+                                "index=" + index + ", term=" + entry.term() + " (" + entry.length() + " bytes)\n"),
+                        last - newest + 1,
+                        last);
+        return lines.toString();
+    }
+
+    /** Does nothing: the node has its own cache, and this one would not see new entries. */
+    @Override
+    public void enableLogCache() {}
+
+    /** See {@link RaftChannel.Node#append}. */
+    @Override
+    public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
+        var response = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
+        var unused = node().append(Arrays.copyOfRange(buffer, offset, offset + length))
+                .handleAsync(
+                        (results, e) -> e == null ? response.complete(results) : response.completeExceptionally(e),
+                        callbacks);
+        return response;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> setAsync(
+            byte[] buffer, int offset, int length, boolean internal, Options options) {
+        if (internal) {
+            throw membershipUnsupported();
+        }
+        return setAsync(buffer, offset, length, options);
+    }
+
+    /** Not supported: in jgroups-raft, a read can commit entries that no majority has. */
+    @Override
+    public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, Options options) {
+        throw new UnsupportedOperationException("read through RaftQueue: its depth() and browse() are linearizable");
+    }
+
+    /** Not supported: a name identifies neither a server's address nor its disk. */
+    @Override
+    public CompletableFuture<byte[]> addServer(String name) {
+        throw new UnsupportedOperationException("use RaftNode.join(id, raftAddress): a name alone is not enough");
+    }
+
+    @Override
+    public CompletableFuture<byte[]> removeServer(String name) {
+        throw new UnsupportedOperationException("use RaftNode.remove(id)");
+    }
+
+    @Override
+    public void snapshot() {
+        snapshotAsync().join();
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshotAsync() {
+        throw new UnsupportedOperationException("a node takes its snapshots itself, as its log grows");
+    }
+
+    /** Accepts only the node's current id, because programs written for jgroups-raft set it. */
+    @Override
+    public RAFT raftId(String id) {
+        if (!raft_id.equals(id)) {
+            throw new UnsupportedOperationException("this node is " + raft_id + ": RaftNode.builder() sets the id");
+        }
+        return this;
+    }
+
+    @Override
+    public RAFT log(Log other) {
+        throw new UnsupportedOperationException("a node has its own log, in its directory");
+    }
+
+    @Override
+    public RAFT members(Collection<String> members) {
+        throw membershipUnsupported();
+    }
+
+    @Override
+    public int currentTerm(long term) {
+        requireEngine();
+        return super.currentTerm(term);
+    }
+
+    @Override
+    public long createNewTerm() {
+        requireEngine();
+        return super.createNewTerm();
+    }
+
+    @Override
+    public RAFT votedFor(Address member) {
+        requireEngine();
+        return super.votedFor(member);
+    }
+
+    @Override
+    public RAFT leader(@Nullable Address leader) {
+        requireEngine();
+        return super.leader(leader);
+    }
+
+    @Override
+    public RAFT setLeaderAndTerm(@Nullable Address leader, long term) {
+        requireEngine();
+        return super.setLeaderAndTerm(leader, term);
+    }
+
+    @Override
+    public int trySetLeaderAndTerm(@Nullable Address leader, long term) {
+        requireEngine();
+        return super.trySetLeaderAndTerm(leader, term);
+    }
+
+    private static UnsupportedOperationException membershipUnsupported() {
+        return new UnsupportedOperationException("members change by RaftNode.join and RaftNode.remove");
+    }
+
+    protected void requireEngine() {
+        if (!isEngineThread()) {
+            throw new UnsupportedOperationException("elections set term, vote and leader: use RaftNode.lead");
+        }
+    }
+}

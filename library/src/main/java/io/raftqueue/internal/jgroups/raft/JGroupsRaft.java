@@ -1,0 +1,201 @@
+package io.raftqueue.internal.jgroups.raft;
+
+import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.consensus.RaftEngine;
+import io.raftqueue.internal.consensus.RaftHost;
+import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.jgroups.NodeRaft;
+import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.log.SegmentedLog;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jgroups.JChannel;
+import org.jgroups.protocols.raft.AppendResult;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.raft.RaftHandle;
+import org.jgroups.raft.util.CommitTable;
+import org.jgroups.stack.Protocol;
+import org.jgroups.util.ExtendedUUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jgroups-raft engine of one node: three protocols for the top of its stack, and the calls by which its Raft thread
+ * drives them. They also work without a channel, so simulations run them deterministically.
+ */
+public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
+
+    private final HardenedRaft raft;
+    private final HardenedElection election;
+    private final RaftLink link;
+
+    /** @param name the node's ID */
+    public JGroupsRaft(String name) {
+        raft = new HardenedRaft(name);
+        election = new HardenedElection(raft);
+        link = new RaftLink(raft, election);
+        link.setUpProtocol(election);
+        election.setDownProtocol(link).setUpProtocol(raft);
+        raft.setDownProtocol(election);
+    }
+
+    /** Returns the protocols from bottom to top. */
+    public List<Protocol> protocols() {
+        return List.of(link, election, raft);
+    }
+
+    public NodeRaft protocol() {
+        return raft;
+    }
+
+    /** Returns the handle for a channel whose stack has the {@link #protocols}. */
+    public RaftHandle attach(JChannel channel, RaftChannel.Node node, SegmentedLog log) {
+        ExtendedUUID.setPrintFunction(RAFT.print_function); // as RAFT.init does, so that addresses print as node IDs
+        raft.attach(node, log);
+        return new RaftHandle(channel, raft.stateMachine());
+    }
+
+    @Override
+    public RaftEngine create(RaftHost host) {
+        raft.bind(host);
+        return this;
+    }
+
+    @Override
+    public void onLogLoaded() {
+        raft.enter();
+        raft.loadLog();
+    }
+
+    @Override
+    public void onClusterChanged() {
+        raft.enter();
+        raft.updateCluster();
+    }
+
+    @Override
+    public void enterTerm(long term, @Nullable UUID vote) {
+        raft.enter();
+        raft.currentTerm(term);
+        if (vote != null) {
+            raft.votedFor(raft.address(vote));
+        }
+        raft.saveTermAndVote();
+    }
+
+    @Override
+    public void requestVotes(boolean transfer) {
+        raft.enter();
+        link.setTransfer(transfer);
+        election.startRound(Objects.requireNonNull(raft.host().configuration()));
+    }
+
+    @Override
+    public boolean onVoteRequest(UUID from, RaftMessage.VoteRequest request) {
+        raft.enter();
+        long before = raft.currentTerm();
+        link.deliver(from, request);
+        if (raft.currentTerm() > before) {
+            raft.host().onNewTerm();
+        }
+        return request.term() == raft.currentTerm() && raft.address(from).equals(raft.votedFor());
+    }
+
+    @Override
+    public void onVote(UUID from, RaftMessage response) {
+        raft.enter();
+        if (response instanceof RaftMessage.VoteWithLog vote) {
+            link.deliver(from, vote);
+        }
+    }
+
+    @Override
+    public boolean append(List<Entry> proposals) {
+        raft.enter();
+        try {
+            raft.propose(proposals);
+            return true;
+        } catch (WritableLog.DiskFullException full) {
+            return false;
+        }
+    }
+
+    @Override
+    public void replicate(UUID to, long prevIndex, long prevTerm, List<Entry> entries) {
+        raft.enter();
+        raft.replicate(to, prevIndex, entries);
+    }
+
+    @Override
+    public long onAppend(UUID from, RaftMessage.AppendRequest request) {
+        raft.enter();
+        AppendResult result;
+        try {
+            result = link.deliver(from, request);
+        } catch (WritableLog.DiskFullException full) {
+            return request.prevIndex();
+        }
+        if (result != null && result.success()) {
+            return result.index();
+        }
+        if (result != null) {
+            raft.host().send(from, toRejection(request, result));
+        }
+        return REJECTED;
+    }
+
+    /** The leader's term stands for a missing entry, since no entry of that term can conflict with its log. */
+    private static RaftMessage.AppendRejected toRejection(RaftMessage.AppendRequest request, AppendResult result) {
+        long term = request.term();
+        return result.nonMatchingTerm() == 0
+                ? new RaftMessage.AppendRejected(term, request.prevIndex(), result.index(), term)
+                : new RaftMessage.AppendRejected(
+                        term, request.prevIndex(), result.index() - 1, result.nonMatchingTerm());
+    }
+
+    @Override
+    public long onRejected(UUID from, RaftMessage.AppendRejected rejection) {
+        raft.enter();
+        CommitTable.Entry follower = raft.commitTable().get(raft.address(from));
+        if (follower == null) {
+            return rejection.hintIndex(); // a removed member, which is still sent its removal
+        }
+        long matched = follower.matchIndex();
+        long hint = Math.max(matched, Math.min(rejection.hintIndex(), raft.lastAppended()));
+        link.deliver(
+                from,
+                rejection.hintTerm() == rejection.term()
+                        ? new AppendResult(AppendResult.Result.FAIL_ENTRY_NOT_FOUND, hint)
+                        : new AppendResult(
+                                AppendResult.Result.FAIL_CONFLICTING_PREV_TERM, hint + 1, rejection.hintTerm()));
+        follower.matchIndex(matched); // the original takes the hint for a match
+        return follower.nextIndex() - 1;
+    }
+
+    /** Delivers one response for all that a follower has acknowledged since the last call. */
+    @Override
+    public void commitReplicated() {
+        raft.enter();
+        raft.commitTable().forEach((address, follower) -> {
+            UUID from = Addresses.incarnation(address);
+            long durable = raft.host().acknowledged(from);
+            if (durable > follower.matchIndex()) {
+                link.deliver(from, new AppendResult(AppendResult.Result.OK, durable));
+            }
+        });
+        raft.commitReplicated();
+    }
+
+    @Override
+    public void commitTo(long index) {
+        raft.enter();
+        raft.commitTo(index);
+    }
+
+    @Override
+    public void apply(Entry entry, Consumer<Entry> stateMachine) {
+        raft.enter();
+        raft.apply(entry, stateMachine);
+    }
+}

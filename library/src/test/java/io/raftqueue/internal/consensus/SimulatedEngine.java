@@ -1,0 +1,33 @@
+package io.raftqueue.internal.consensus;
+
+import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+
+/** The engine of a simulated cluster. {@code -Dtest.engine=jgroups-raft} changes the default of all simulations. */
+public enum SimulatedEngine {
+    BUILT_IN,
+    JGROUPS_RAFT;
+
+    public static final SimulatedEngine DEFAULT =
+            "jgroups-raft".equals(System.getProperty("test.engine")) ? JGROUPS_RAFT : BUILT_IN;
+
+    /** Carries the engine to the clusters that a scenario or schedule creates. */
+    private static final class Rules extends RaftRules {
+        final SimulatedEngine engine;
+
+        Rules(SimulatedEngine engine) {
+            this.engine = engine;
+        }
+    }
+
+    RaftRules rules() {
+        return new Rules(this);
+    }
+
+    static SimulatedEngine of(RaftRules rules) {
+        return rules instanceof Rules chosen ? chosen.engine : DEFAULT;
+    }
+
+    public RaftEngine.Factory newFactory(String node) {
+        return this == BUILT_IN ? RaftEngine.BUILT_IN : new JGroupsRaft(node);
+    }
+}
