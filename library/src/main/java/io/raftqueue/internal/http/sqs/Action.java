@@ -1,32 +1,32 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The actions of SQS, and the role that each requires for its queue. */
+/** The actions of SQS, and the operation that each performs on its queue. */
 enum Action {
-    SEND_MESSAGE("SendMessage", ClientRole.SEND),
-    SEND_MESSAGE_BATCH("SendMessageBatch", ClientRole.SEND),
-    RECEIVE_MESSAGE("ReceiveMessage", ClientRole.RECEIVE),
-    DELETE_MESSAGE("DeleteMessage", ClientRole.RECEIVE),
-    DELETE_MESSAGE_BATCH("DeleteMessageBatch", ClientRole.RECEIVE),
-    CHANGE_MESSAGE_VISIBILITY("ChangeMessageVisibility", ClientRole.RECEIVE),
-    CHANGE_MESSAGE_VISIBILITY_BATCH("ChangeMessageVisibilityBatch", ClientRole.RECEIVE),
+    SEND_MESSAGE("SendMessage", Operation.SEND),
+    SEND_MESSAGE_BATCH("SendMessageBatch", Operation.SEND),
+    RECEIVE_MESSAGE("ReceiveMessage", Operation.RECEIVE),
+    DELETE_MESSAGE("DeleteMessage", Operation.RECEIVE),
+    DELETE_MESSAGE_BATCH("DeleteMessageBatch", Operation.RECEIVE),
+    CHANGE_MESSAGE_VISIBILITY("ChangeMessageVisibility", Operation.RECEIVE),
+    CHANGE_MESSAGE_VISIBILITY_BATCH("ChangeMessageVisibilityBatch", Operation.RECEIVE),
     GET_QUEUE_URL("GetQueueUrl", null),
     GET_QUEUE_ATTRIBUTES("GetQueueAttributes", null),
     LIST_QUEUES("ListQueues", null),
     LIST_QUEUE_TAGS("ListQueueTags", null),
     LIST_DEAD_LETTER_SOURCE_QUEUES("ListDeadLetterSourceQueues", null),
     CREATE_QUEUE("CreateQueue", null),
-    SET_QUEUE_ATTRIBUTES("SetQueueAttributes", ClientRole.ADMIN),
-    TAG_QUEUE("TagQueue", ClientRole.ADMIN),
-    UNTAG_QUEUE("UntagQueue", ClientRole.ADMIN),
-    PURGE_QUEUE("PurgeQueue", ClientRole.ADMIN),
-    DELETE_QUEUE("DeleteQueue", ClientRole.ADMIN),
+    SET_QUEUE_ATTRIBUTES("SetQueueAttributes", Operation.CONFIGURE),
+    TAG_QUEUE("TagQueue", Operation.CONFIGURE),
+    UNTAG_QUEUE("UntagQueue", Operation.CONFIGURE),
+    PURGE_QUEUE("PurgeQueue", Operation.MANAGE),
+    DELETE_QUEUE("DeleteQueue", Operation.MANAGE),
     ADD_PERMISSION("AddPermission", null),
     REMOVE_PERMISSION("RemovePermission", null),
     START_MESSAGE_MOVE_TASK("StartMessageMoveTask", null),
@@ -42,11 +42,11 @@ enum Action {
     final String wireName;
 
     /** Null if any role is enough. */
-    final @Nullable ClientRole role;
+    final @Nullable Operation operation;
 
-    Action(String wireName, @Nullable ClientRole role) {
+    Action(String wireName, @Nullable Operation operation) {
         this.wireName = wireName;
-        this.role = role;
+        this.operation = operation;
     }
 
     static Action named(String name) {
@@ -69,6 +69,15 @@ enum Action {
 
     /** Whether the XML response has a result element. */
     boolean hasResult() {
-        return role != ClientRole.ADMIN && this != DELETE_MESSAGE && this != CHANGE_MESSAGE_VISIBILITY;
+        return switch (this) {
+            case DELETE_MESSAGE,
+                    CHANGE_MESSAGE_VISIBILITY,
+                    SET_QUEUE_ATTRIBUTES,
+                    TAG_QUEUE,
+                    UNTAG_QUEUE,
+                    PURGE_QUEUE,
+                    DELETE_QUEUE -> false;
+            default -> true;
+        };
     }
 }

@@ -29,7 +29,7 @@ enum JsonWriter implements WireFormat {
         out.write("{\"__type\":\"com.amazonaws.sqs#" + error.jsonName + "\",\"message\":" + Json.quote(message) + "}");
     }
 
-    private static void write(Object value, ResponseBuffer out) {
+    static void write(Object value, ResponseBuffer out) {
         if (value instanceof String text) {
             out.write(Json.quote(text));
         } else if (value instanceof byte[] utf8) {

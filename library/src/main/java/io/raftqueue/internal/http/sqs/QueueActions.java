@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.queue.QueueMetadata;
@@ -38,7 +38,7 @@ final class QueueActions {
             }
             var change = new AttributeChange(attributes, fifo);
             request.describe(name, attributes);
-            request.require(change.redriveTarget() == null ? ClientRole.SEND : ClientRole.ADMIN, name);
+            request.authorize(Operation.SEND, name, null); // through other interfaces, a send creates its queue
             checkTarget(request, name, change);
             var labels = new HashMap<>(tags);
             if (request.hasLevel8()) { // an older member would ignore it, and report other message IDs
@@ -67,7 +67,7 @@ final class QueueActions {
     private static void checkTarget(SqsRequest request, String source, AttributeChange change) {
         String target = change.redriveTarget();
         if (target != null) {
-            request.check(ClientRole.SEND, target);
+            request.authorize(Operation.CONFIGURE, source, target);
             ReplicatedQueueStats existing = request.queues().stats(target);
             if (existing != null) {
                 RedriveAllowPolicy.check(existing, source);

@@ -119,7 +119,9 @@ enum QueueAttribute {
     }
 
     static int waitSeconds(ReplicatedQueueStats queue) {
-        return Integer.parseInt(WAIT_TIME.label(queue));
+        // An import can store any text in a label.
+        return Struct.number(
+                WAIT_TIME.wireName, WAIT_TIME.label(queue), 0, MAX_WAIT_SECONDS, SqsError.INVALID_ATTRIBUTE_VALUE);
     }
 
     static long maxMessageBytes(ReplicatedQueueStats queue) {

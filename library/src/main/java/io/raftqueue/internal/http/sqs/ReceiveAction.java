@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class ReceiveAction {
     private static final int MAX_MESSAGES = 10;
 
+    /** About a second of {@link Call#runLater}. A full dead-letter queue must not hold up the response. */
+    private static final int MAX_MOVE_CHECKS = 5;
+
     private final SqsRequest request;
     private final Call call;
     private final String queue;
@@ -78,13 +81,32 @@ final class ReceiveAction {
             cancel();
         }
         return started.handleAsync(
-                (messages, failure) -> {
-                    if (failure != null && !started.isCancelled()) {
-                        throw new CompletionException(failure);
-                    }
-                    return respond(failure == null ? messages : List.of(), stats);
-                },
-                call::execute);
+                        (messages, failure) -> {
+                            if (failure != null && !started.isCancelled()) {
+                                throw new CompletionException(failure);
+                            }
+                            return failure == null ? messages : List.<Received>of();
+                        },
+                        call::execute)
+                .thenCompose(messages -> messages.isEmpty() && wait.isZero()
+                        ? deadLettersMoved(stats, MAX_MOVE_CHECKS).thenApply(moved -> respond(messages, stats))
+                        : CompletableFuture.completedFuture(respond(messages, stats)));
+    }
+
+    /**
+     * Waits for the leader to move what was dead-lettered during this receive. In SQS the receive itself moves it, so programs
+     * look into the dead-letter queue right afterwards.
+     */
+    private CompletableFuture<Void> deadLettersMoved(ReplicatedQueueStats before, int checksLeft) {
+        ReplicatedQueueStats now = request.latest(before);
+        boolean moving = now.settings().deadLetterQueue() != null
+                && now.deliveries().dead() > before.deliveries().dead();
+        if (!moving || checksLeft == 0 || shuttingDown) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var later = new CompletableFuture<Void>();
+        call.runLater(() -> later.complete(null));
+        return later.thenCompose(unused -> deadLettersMoved(before, checksLeft - 1));
     }
 
     private Response respond(List<Received> messages, ReplicatedQueueStats stats) {

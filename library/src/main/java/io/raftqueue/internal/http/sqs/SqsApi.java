@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Protocol;
@@ -30,17 +31,25 @@ public record SqsApi(RaftNode node) implements Protocol {
         if (queues != null) {
             server.routes().add((method, path, query, header) -> switch (method) {
                 case "POST" -> matchPost(server, queues, path, query, header);
-                case "GET" -> matchGet(server, queues, path, query);
+                case "GET" -> matchGet(server, queues, path, query, header);
                 default -> null;
             });
         }
     }
 
-    private static @Nullable Route matchGet(Context server, RawQueues queues, List<String> path, String query) {
+    private static @Nullable Route matchGet(
+            Context server,
+            RawQueues queues,
+            List<String> path,
+            String query,
+            Function<String, @Nullable String> header) {
         if (!Identifiers.isSqsPath(path)) {
             return null;
         } else if (hasAction(query)) {
-            return SqsExchange.get(server, queues).route(0);
+            // Not for a POST: HTTP libraries send this header by default, and programs written for 0.3.0 expect XML.
+            boolean json = startsWith(header.apply("Accept"), Response.JSON);
+            return SqsExchange.get(server, queues, json ? QueryJsonWriter.INSTANCE : XmlWriter.INSTANCE)
+                    .route(0);
         }
         return path.isEmpty()
                 ? null

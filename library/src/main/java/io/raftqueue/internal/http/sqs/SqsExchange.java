@@ -47,32 +47,37 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     private boolean receiving;
 
     private SqsExchange(
-            Protocol.Context server, RawQueues queues, @Nullable String target, boolean recognized, boolean byGet) {
+            Protocol.Context server,
+            RawQueues queues,
+            WireFormat wire,
+            @Nullable String target,
+            boolean recognized,
+            boolean byGet) {
         this.byGet = byGet;
         this.server = server;
         this.queues = queues;
         this.target = target;
         this.recognized = recognized;
         this.receiving = Action.RECEIVE_MESSAGE.wireName.equals(target);
-        this.wire = target == null ? XmlWriter.INSTANCE : JsonWriter.INSTANCE;
+        this.wire = wire;
         this.signature = recognized ? new SignatureV4(Instant.now(), byGet ? "GET" : "POST") : null;
     }
 
     static SqsExchange json(Protocol.Context server, RawQueues queues, String action) {
-        return new SqsExchange(server, queues, action, true, false);
+        return new SqsExchange(server, queues, JsonWriter.INSTANCE, action, true, false);
     }
 
-    static SqsExchange get(Protocol.Context server, RawQueues queues) {
-        return new SqsExchange(server, queues, null, true, true);
+    static SqsExchange get(Protocol.Context server, RawQueues queues, WireFormat wire) {
+        return new SqsExchange(server, queues, wire, null, true, true);
     }
 
     /** A form that its signature or its URL shows to be SQS. */
     static SqsExchange form(Protocol.Context server, RawQueues queues) {
-        return new SqsExchange(server, queues, null, true, false);
+        return new SqsExchange(server, queues, XmlWriter.INSTANCE, null, true, false);
     }
 
     static SqsExchange unsignedForm(Protocol.Context server, RawQueues queues) {
-        return new SqsExchange(server, queues, null, false, false);
+        return new SqsExchange(server, queues, XmlWriter.INSTANCE, null, false, false);
     }
 
     /** The route requires nothing, because permissions are checked and rates charged only after the signature. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** An authenticated and parsed request, with what its action needs to find its queue and to respond. */
 record SqsRequest(
@@ -43,8 +45,8 @@ record SqsRequest(
             throw noSuchQueue();
         }
         call.action(action.wireName + " " + queue);
-        if (action.role != null) {
-            require(action.role, queue);
+        if (action.operation != null) {
+            authorize(action.operation, queue, null);
         } else if (!call.principal().admits(queue, ClientRole.values())) {
             throw accessControl.audited(
                     call.principal().forbidden(ClientRole.BROWSE, "queue " + Uri.abbreviate(queue)), call);
@@ -57,18 +59,17 @@ record SqsRequest(
         call.action(action.wireName + " " + queue + " " + details);
     }
 
-    /** Checks a role now, and again if the access file changes while the request waits. */
-    void require(ClientRole role, String queue) {
-        check(role, queue);
-        call.permission(Permission.onQueue(role, queue).withPayload());
-    }
-
-    void check(ClientRole role, String queue) {
+    /**
+     * Rejects the request unless the client may perform the operation. The role for its own queue is checked again if the
+     * access file changes while the request waits.
+     */
+    void authorize(Operation operation, String queue, @Nullable String otherQueue) {
         try {
-            call.principal().check(role, queue);
+            operation.authorize(call.principal()::check, queue, otherQueue);
         } catch (Problem.Rejection rejection) {
             throw accessControl.audited(rejection, call);
         }
+        call.permission(Permission.onQueue(operation.role(), queue).withPayload());
     }
 
     /** Whether all members have what level 8 adds, so that none would misread what this request stores. */

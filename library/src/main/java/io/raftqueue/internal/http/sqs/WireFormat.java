@@ -2,7 +2,7 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.ResponseBuffer;
 
-/** One of the two encodings of SQS responses. */
+/** One of the encodings of SQS responses. */
 interface WireFormat {
     String contentType();
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** What becomes of SQS messages as time passes, on a node whose cluster time the test controls. */
 class SqsMessageLifeTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String INVALID = "com.amazonaws.sqs#InvalidParameterValue";
+    private static final String INVALID = "com.amazonaws.sqs#InvalidParameterValueException";
 
     private static final class Server implements AutoCloseable {
         final SingleNodeFixture fixture = new SingleNodeFixture();
@@ -314,5 +314,17 @@ class SqsMessageLifeTest {
         sqs.call("SetQueueAttributes", "dead", "{'Attributes':{'RedriveAllowPolicy':''}}");
         assertThat(attribute("dead", "RedriveAllowPolicy")).isEmpty();
         assertThat(sqs.call("SetQueueAttributes", "other", set)).isEmpty();
+    }
+
+    @Test
+    void invalidWaitTimeFromAnImportIsNamed() throws IOException {
+        RawHttp.once(
+                sqs.http.address(),
+                "PUT /queues/q HTTP/1.1",
+                List.of(),
+                "{\"labels\":{\"sqs:ReceiveMessageWaitTimeSeconds\":\"soon\"}}".getBytes(UTF_8));
+
+        assertThat(sqs.call("ReceiveMessage", "q", "{}").path("message").asText())
+                .contains("ReceiveMessageWaitTimeSeconds", "<= 20");
     }
 }

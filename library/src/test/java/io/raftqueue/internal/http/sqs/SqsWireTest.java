@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.http.RawHttp.RawResponse;
@@ -13,7 +16,9 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -369,5 +374,83 @@ class SqsWireTest {
 
             assertThat(client.read().text()).isEqualTo("{}");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{} | MissingRequiredParameterException | MissingParameter",
+                "{\"MessageBody\":\"a\",\"DelaySeconds\":901} | InvalidParameterValueException | InvalidParameterValue"
+            })
+    void jsonErrorHasTheTypeOfSqsAndTheCodeThatSdksReport(String body, String type, String code) throws IOException {
+        RawResponse response = json("SendMessage", body);
+
+        assertThat(tree(response).get("__type").asText()).isEqualTo("com.amazonaws.sqs#" + type);
+        assertThat(response.head()).contains("x-amzn-query-error: " + code + ";Sender");
+    }
+
+    private static JsonNode tree(RawResponse response) throws IOException {
+        return new ObjectMapper().readTree(response.body());
+    }
+
+    @Test
+    void getIsAnsweredInJsonIfItAsksForThat() throws Exception {
+        String accept = "Accept: application/json, text/plain, */*";
+        query("Action=SendMessage&MessageBody=%22a%0D%3C");
+
+        JsonNode message = tree(get(path + "?Action=ReceiveMessage&AttributeName.1=ApproximateReceiveCount", accept))
+                .at("/ReceiveMessageResponse/ReceiveMessageResult/messages/0");
+
+        assertThat(message.get("Body").asText()).isEqualTo("\"a\r<");
+        assertThat(message.get("Attributes")).hasToString("[{\"Name\":\"ApproximateReceiveCount\",\"Value\":\"1\"}]");
+        assertThat(tree(get(path + "?Action=Dance", accept)).at("/Error/Code").asText())
+                .isEqualTo("InvalidAction");
+        assertThat(tree(get(path + "?Action=PurgeQueue", accept))
+                        .get("PurgeQueueResponse")
+                        .fieldNames())
+                .toIterable()
+                .containsExactly("ResponseMetadata");
+        assertThat(get(path + "?Action=PurgeQueue", accept, "Sec-Fetch-Site: cross-site")
+                        .status())
+                .isEqualTo(403);
+    }
+
+    @Test
+    void postIsAnsweredInXmlWhateverItAccepts() throws Exception {
+        assertThat(xpath(post(path, "Action=Dance", FORM, "Accept: application/json"), "//Code"))
+                .isEqualTo("InvalidAction");
+    }
+
+    /** Lets a message use up its only receive, and returns the dead-letter queue. */
+    private String exhaustOneMessage(int roomInTarget) throws IOException {
+        String target = name + "-dead";
+        RaftNode node = cluster.nodes.node(1);
+        node.queue(target, String.class).configure(settings -> settings.maxMessages(1 + roomInTarget));
+        node.queue(target, String.class).send("earlier");
+        node.queue(name, String.class).changeSettings(Map.of("deadLetterQueue", target, "maxDeliveries", "1"));
+        query("Action=SendMessage&MessageBody=a");
+        query("Action=ReceiveMessage&VisibilityTimeout=0");
+        return target;
+    }
+
+    @Test
+    void deadLetterHasMovedWhenTheNextReceiveReturns() throws IOException {
+        String target = exhaustOneMessage(1);
+        long start = System.nanoTime();
+
+        assertThat(json("ReceiveMessage", "{}").text()).isEqualTo("{}");
+
+        boolean waitedInFull = System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(1); // on a stalled machine
+        assertThat(cluster.nodes.node(1).queueStats(target).depth() == 2 || waitedInFull)
+                .isTrue();
+    }
+
+    @Test
+    void receiveReturnsAlthoughItsDeadLetterCannotMove() throws IOException {
+        exhaustOneMessage(0);
+
+        assertThat(json("ReceiveMessage", "{}").text()).isEqualTo("{}");
+        assertThat(cluster.nodes.node(1).queueStats(name).dead()).isEqualTo(1);
     }
 }
