@@ -512,8 +512,8 @@ class ArchitectureTest {
                 .resideInAnyPackage(DETERMINISTIC)
                 .or()
                 .haveNameMatching(
-                        ".*\\.worker\\.(WorkerMachine|Invocation|InvocationBuffer|Suspects|Prefetch|Settlements|Duplicates|Deadline)"
-                                + "(\\$.*)?")
+                        ".*\\.worker\\.(WorkerMachine|Invocation|InvocationBuffer|Suspects|Prefetch|Settlements|Duplicates|Deadline"
+                                + "|RequestSizing)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.time\\.(Clock|InstantSource)"

@@ -96,6 +96,11 @@ public final class StubServer implements AutoCloseable {
         return ("HTTP/1.1 " + status + " No\r\nContent-Length: 2\r\n\r\nno").getBytes(ISO_8859_1);
     }
 
+    /** Returns what follows the headers of a request or response. */
+    public static byte[] bodyOf(byte[] message) {
+        return new String(message, ISO_8859_1).split("\r\n\r\n", 2)[1].getBytes(ISO_8859_1);
+    }
+
     /** Forwards the request to the loopback address and returns the response. */
     public static byte[] forward(String address, byte[] request) throws IOException {
         try (Socket target = LoopbackServer.connect(address)) {

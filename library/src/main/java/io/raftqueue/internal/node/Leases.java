@@ -122,8 +122,9 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
-    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, int runLength, boolean sequential) {
-        return queue.leaseFor(max, waitNanos, runLength, sequential);
+    public CompletableFuture<Deliveries<T>> lease(
+            int max, long waitNanos, int runLength, boolean sequential, boolean followsAcks) {
+        return queue.leaseFor(max, waitNanos, runLength, sequential, followsAcks);
     }
 
     @Override

@@ -470,9 +470,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     /** See {@link io.raftqueue.internal.node.worker.WorkSource#lease}. */
-    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, int runLength, boolean sequential) {
+    CompletableFuture<Deliveries<T>> leaseFor(
+            int max, long waitNanos, int runLength, boolean sequential, boolean followsAcks) {
         var caller = new Caller<>(handle.lifecycle, max, view.timeoutNanos, Runnable::run, leases::deliveries);
         caller.limitRuns(runLength);
+        caller.expectMessages(followsAcks);
         FetchMode mode = view.workerMode.asWorker();
         return enter(isPipelined() && !sequential ? mode.withRuns(FetchMode.Runs.OF_GROUPS) : mode, caller, waitNanos);
     }

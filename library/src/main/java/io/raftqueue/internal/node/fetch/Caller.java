@@ -46,6 +46,9 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** The deadline of the wait for a message or, if the caller is not waiting, of its cluster timeout. */
     long deadline;
 
+    /** Whether its first fetch is proposed even if no message is available yet. */
+    boolean expectsMessages;
+
     /** Whether a read barrier is in flight to check that the queue is empty. */
     boolean checking;
 
@@ -102,6 +105,11 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** Call this before the caller enters a wait queue. */
     public void limitRuns(int length) {
         runLength = length;
+    }
+
+    /** Says whether commands in flight will make messages available. Call this before the caller enters a wait queue. */
+    public void expectMessages(boolean expected) {
+        expectsMessages = expected;
     }
 
     /** Returns whether the caller was still waiting for a message at that time, or is now. */

@@ -222,6 +222,8 @@ final class WaitingCallers {
                 }
             } else if (available > fetches.messages && !shouldDeferFetch()) {
                 propose(available - fetches.messages, availableBytes, outside);
+            } else if (available == 0 && waitQueue.firstUncovered.expectsMessages && fetches.isEmpty()) {
+                propose(1, availableBytes, outside);
             } else if (available == 0 && handovers.returning() == 0) {
                 proposeWaiting(outside);
                 ClientBackend client = consumers.client;
@@ -327,7 +329,10 @@ final class WaitingCallers {
     @GuardedBy("this")
     private void track(Fetch fetch, List<Runnable> outside) {
         fetches.add(fetch);
-        fetch.callers.forEach(caller -> caller.fetch = fetch);
+        for (Caller<?> caller : fetch.callers) {
+            caller.fetch = fetch;
+            caller.expectsMessages = false;
+        }
         cover(outside);
         outside.add(() -> Calls.whenDone(fetch.result, (result, failure) -> {
             if (failure == null) {

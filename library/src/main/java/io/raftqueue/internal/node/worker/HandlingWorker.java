@@ -200,7 +200,8 @@ final class HandlingWorker<T> implements Worker {
     private void lease(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request) {
         CompletableFuture<Deliveries<T>> response = Calls.start(() -> work.pausesWhenIdle()
                 ? queue.leaseWithoutTimeout(request.max, request.waitNanos)
-                : queue.lease(request.max, request.waitNanos, request.runLength, request.sequential));
+                : queue.lease(
+                        request.max, request.waitNanos, request.runLength, request.sequential, request.followsAcks));
         boolean cancelled;
         synchronized (lock) {
             responses.put(request, response);
@@ -242,7 +243,8 @@ final class HandlingWorker<T> implements Worker {
         int maxDeliveries = queue.maxDeliveries();
         // A prefetched message would use up a limit that all workers share, and start later than the limit allowed it.
         long maxBytes = queue.limitsDeliveries() ? 0 : workers.prefetchBytesPerWorker();
-        report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, now));
+        boolean blockedBacklog = queue.hasBacklogForRuns(false);
+        report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, blockedBacklog, now));
         adviseOnce(request);
     }
 

@@ -25,6 +25,9 @@ final class LeaseRequest {
     /** Whether the worker has a single handler. */
     final boolean sequential;
 
+    /** Whether acks in flight will probably have unblocked messages by the time it is applied. */
+    boolean followsAcks;
+
     final long requestedAt;
 
     State state = State.WANTED;

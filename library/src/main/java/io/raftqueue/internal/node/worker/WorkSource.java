@@ -36,8 +36,10 @@ public interface WorkSource<T> {
      *
      * @param runLength if the queue is pipelined, the maximum number of messages of one group
      * @param sequential if the queue is pipelined, whether messages without a group form a run too
+     * @param followsAcks whether to try at once although no message is ready, because acks in flight will unblock some
      */
-    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, int runLength, boolean sequential);
+    CompletableFuture<Deliveries<T>> lease(
+            int max, long waitNanos, int runLength, boolean sequential, boolean followsAcks);
 
     /** Whether the queue is not pipelined, and has a backlog that runs would deliver, according to local state. */
     boolean hasBacklogForRuns(boolean sequential);

@@ -35,12 +35,6 @@ final class WorkerMachine<M extends HeldMessage> {
     private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The number of requests that a worker's capacity is divided into. */
-    private static final int SHARES = 4;
-
-    /** From this round-trip time on, a message would notice that no request is waiting at the server. */
-    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
-
     /** How long the requests of a worker that {@linkplain #pauseWhenIdle pauses when idle} wait while it is busy. */
     private static final long BUSY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -64,25 +58,16 @@ final class WorkerMachine<M extends HeldMessage> {
         TERMINATED
     }
 
-    /** What the last response showed about the queue. */
-    private enum Supply {
-        UNKNOWN,
-        /** It had all the requested messages, so the next request will probably not wait. */
-        BACKLOG,
-        /** It had fewer, so the next request will probably wait. */
-        DRAINED
-    }
-
     private final int batchSize;
     private final long maxRunNanos;
     private final boolean reusesTasks;
 
     private State state = State.ACTIVE;
-    private Supply supply = Supply.UNKNOWN;
     private int concurrency;
     private List<Effect<M>> effects = new ArrayList<>();
 
     private final Prefetch prefetch;
+    private final RequestSizing sizing;
     private final InvocationBuffer<M> buffer;
     private final Suspects<M> suspects;
     private final Duplicates<M> duplicates = new Duplicates<>();
@@ -120,6 +105,9 @@ final class WorkerMachine<M extends HeldMessage> {
     private final Deadline cancellation = new Deadline();
     private final Deadline ackHold = new Deadline();
 
+    /** Until then, acks and the next request wait for the handlers; see {@link RequestSizing#leasesBehindAcks}. */
+    private final Deadline leaseHold = new Deadline();
+
     /** The earliest {@link #tick} that was requested. */
     private final Deadline wake = new Deadline();
 
@@ -130,6 +118,7 @@ final class WorkerMachine<M extends HeldMessage> {
         this.reusesTasks = options.executor() == null; // a user's executor may have other work to interleave
         this.concurrency = options.concurrency();
         this.prefetch = new Prefetch(options.prefetch(), batchSize);
+        this.sizing = new RequestSizing(prefetch, batchSize);
         this.buffer = new InvocationBuffer<>(batchSize, fillNanos);
     }
 
@@ -284,14 +273,24 @@ final class WorkerMachine<M extends HeldMessage> {
     /**
      * @param maxDeliveries the queue's delivery limit, or -1 if it is unknown
      * @param maxPrefetchBytes the memory that this worker may use for prefetched messages
+     * @param blockedBacklog whether a backlog waits behind groups, which deliver one message at a time
      */
-    void leased(LeaseRequest request, List<M> messages, int maxDeliveries, long maxPrefetchBytes, long now) {
+    void leased(
+            LeaseRequest request,
+            List<M> messages,
+            int maxDeliveries,
+            long maxPrefetchBytes,
+            boolean blockedBacklog,
+            long now) {
         requests.remove(request);
         boolean full = messages.size() >= request.max;
-        if (full && supply == Supply.BACKLOG) {
+        if (full && sizing.hasBacklog()) {
             prefetch.onLeaseFromBacklog(now - request.requestedAt);
         }
-        supply = full ? Supply.BACKLOG : Supply.DRAINED;
+        sizing.onResponse(full, blockedBacklog && messages.stream().anyMatch(HeldMessage::hasGroup));
+        if (!full && sizing.leasesBehindAcks()) {
+            leaseHold.setNoLaterThan(now + prefetch.roundTripNanos() / 2);
+        }
         prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
         if (request.state != LeaseRequest.State.WANTED) {
             settlements.release(messages, now);
@@ -658,6 +657,9 @@ final class WorkerMachine<M extends HeldMessage> {
         if (suspects.occupiesQuarantine() && isRoundOver(now)) {
             suspects.leaveQuarantine();
         }
+        if (state != State.ACTIVE || (running.isEmpty() && buffer.size() == 0) || leaseHold.remaining(now) <= 0) {
+            leaseHold.clear();
+        }
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
             requestMessages(now);
@@ -679,11 +681,11 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void flushAcks(long now) {
-        if (awaitsMoreAcks(now)) {
+        if (leaseHold.isSet() || awaitsMoreAcks(now)) {
             return;
         }
         ackHold.clear();
-        settlements.flushPaced(state == State.ACTIVE && supply == Supply.DRAINED ? concurrency / 2 : 0, now);
+        settlements.flushPaced(state == State.ACTIVE && sizing.isDrained() ? concurrency / 2 : 0, now);
     }
 
     /**
@@ -692,8 +694,9 @@ final class WorkerMachine<M extends HeldMessage> {
      */
     private boolean awaitsMoreAcks(long now) {
         if (state != State.ACTIVE
-                || supply != Supply.DRAINED
+                || !sizing.isDrained()
                 || (running.isEmpty() && buffer.size() == 0)
+                || sizing.leasesBehindAcks() // they have waited for the lease hold
                 || prefetch.isInRuns()
                 || !prefetch.isNetworkBound()
                 || !settlements.isAnyAckUrgent()) {
@@ -758,7 +761,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Requests messages for the free slots and the prefetch window. */
     private void requestMessages(long now) {
-        if (shedding || leaseBackoff.isSet() || (suspects.areLimited() && !isRoundOver(now))) {
+        if (shedding || leaseHold.isSet() || leaseBackoff.isSet() || (suspects.areLimited() && !isRoundOver(now))) {
             return;
         }
         if (suspects.awaitsQuarantine()) {
@@ -783,9 +786,9 @@ final class WorkerMachine<M extends HeldMessage> {
         int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
         int ahead = Math.max(0, window - buffer.followers() * batchSize);
         int wanted = forSlots + ahead - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
-        for (int max = nextRequestSize(wanted, forSlots, window);
+        for (int max = sizing.next(wanted, forSlots, window, concurrency, requests.size());
                 max > 0;
-                max = nextRequestSize(wanted, forSlots, window)) {
+                max = sizing.next(wanted, forSlots, window, concurrency, requests.size())) {
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
             request(max, waitNanos, max > forSlots, window, now);
@@ -801,41 +804,10 @@ final class WorkerMachine<M extends HeldMessage> {
         int runLength = batchSize + window / concurrency / batchSize * batchSize;
         var request = new LeaseRequest(
                 Math.min(max, suspects.limit()), waitNanos, prefetches, runLength, concurrency == 1, now);
+        request.followsAcks = sizing.leasesBehindAcks() && settlements.isAnyInFlight();
         requests.add(request);
         emit(new Effect.Lease<>(request));
         return request;
-    }
-
-    /**
-     * Returns how many messages to request now, or 0. Requests are few and large, because a log entry costs far more
-     * than a message.
-     *
-     * @param wanted the number of messages that the worker can accept beyond those already requested
-     * @param forSlots the same without prefetching
-     */
-    private int nextRequestSize(int wanted, int forSlots, int window) {
-        if (wanted <= 0) {
-            return 0;
-        }
-        int share = Math.min(DeliveryCommand.MAX_DELIVERIES, (concurrency * batchSize + window) / SHARES);
-        int size;
-        if (supply == Supply.DRAINED
-                && concurrency > 1
-                && batchSize == 1
-                && prefetch.roundTripNanos() >= DISTANT_NANOS) {
-            // While one response and its successor travel, another request is waiting at the server.
-            int missing = SHARES - requests.size();
-            size = missing <= 0 ? 0 : (wanted + missing - 1) / missing;
-        } else if (requests.isEmpty()) {
-            size = wanted >= Math.min(window / 2, share) ? wanted : 0;
-        } else if (concurrency == 1 || requests.size() >= 2 * SHARES) {
-            size = 0; // responses may arrive out of order, which a single handler must not notice
-        } else if (window > 0 && supply == Supply.BACKLOG) {
-            size = wanted >= share ? wanted : 0;
-        } else {
-            size = batchSize == 1 && Math.min(wanted, forSlots) >= Math.max(1, concurrency / SHARES) ? wanted : 0;
-        }
-        return Math.min(size, DeliveryCommand.MAX_DELIVERIES);
     }
 
     private void requestTick(long now) {
@@ -846,9 +818,7 @@ final class WorkerMachine<M extends HeldMessage> {
             leaseCheck.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
-        delay = Math.min(
-                delay,
-                ackHold.isSet() && !settlements.isAnyInFlight() ? ackHold.remaining(now) : settlements.untilFlush(now));
+        delay = Math.min(delay, untilHoldEnds(now));
         delay = Math.min(delay, Math.min(leaseBackoff.remaining(now), startBackoff.remaining(now)));
         delay = Math.min(delay, Math.min(renewalBackoff.remaining(now), cancellation.remaining(now)));
         delay = Math.min(delay, Math.min(leaseCheck.remaining(now), prefetchCheck.remaining(now)));
@@ -857,6 +827,14 @@ final class WorkerMachine<M extends HeldMessage> {
             wake.setNoLaterThan(now + delay);
             emit(new Effect.Wake<>(delay));
         }
+    }
+
+    /** Returns the time until acks or a request that are held back are due, or {@code Long.MAX_VALUE}. */
+    private long untilHoldEnds(long now) {
+        if (leaseHold.isSet()) {
+            return leaseHold.remaining(now);
+        }
+        return ackHold.isSet() && !settlements.isAnyInFlight() ? ackHold.remaining(now) : settlements.untilFlush(now);
     }
 
     // Returning messages
@@ -889,7 +867,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private void recallRequests(boolean backlog, long now) {
         for (LeaseRequest request : requests) {
             if (request.state == LeaseRequest.State.WANTED
-                    && (backlog || (request.prefetches && supply == Supply.BACKLOG))) {
+                    && (backlog || (request.prefetches && sizing.hasBacklog()))) {
                 request.state = LeaseRequest.State.UNWANTED;
                 cancellation.setNoLaterThan(now + prefetch.patienceNanos());
             } else if (request.state == LeaseRequest.State.WANTED) {

@@ -5,6 +5,7 @@
  * <ul>
  *   <li>{@code WorkerMachine}: every decision, as a state machine that receives events and returns {@code Effect}s. Its
  *       parts are {@code InvocationBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
+ *       {@code RequestSizing} (in which requests),
  *       {@code Suspects} (messages that may crash the process), {@code Settlements} (coalescing and retries) and
  *       {@code Duplicates} (redeliveries of overdue messages).
  *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.

@@ -164,4 +164,20 @@ class RunsTest {
 
         assertThat(queue.acked).isEqualTo(309);
     }
+
+    @ParameterizedTest
+    @CsvSource({"4, 8, 2", "4, 8, 20", "1, 1, 2"})
+    void withoutRunsOneLeaseFollowsTheAcksOfEachRound(int groups, int concurrency, int roundTripMillis) {
+        queue.pipelined = false;
+        queue.groups = groups;
+        queue.send(500 * groups, 100);
+        SimulatedWorker worker = worker(concurrency, 1, 20);
+        worker.latency = () -> roundTripMillis * 500_000L;
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.leasesBehindAcks).isGreaterThan(475);
+        assertThat(worker.leaseRequests).isLessThan(525);
+        assertThat(queue.elapsed()).isLessThan(Duration.ofMillis(550L * roundTripMillis));
+    }
 }

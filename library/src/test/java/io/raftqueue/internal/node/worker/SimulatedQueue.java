@@ -238,6 +238,10 @@ final class SimulatedQueue {
         return !ready.isEmpty();
     }
 
+    boolean hasBlockedBacklog() {
+        return !pipelined && groupsByNumber.values().stream().anyMatch(group -> group.size() > 10);
+    }
+
     boolean isEmpty() {
         return ready.isEmpty() && leased.isEmpty();
     }

@@ -61,6 +61,7 @@ final class SimulatedWorker {
 
     int maxUnstarted;
     int leaseRequests;
+    int leasesBehindAcks;
     int cancellations;
     int ackCommands;
     int released;
@@ -189,6 +190,7 @@ final class SimulatedWorker {
         check(machine.state() == WorkerMachine.State.ACTIVE, "leases while", machine.state());
         check(request.max >= 1 && request.max <= DeliveryCommand.MAX_DELIVERIES, "requests", request.max);
         leaseRequests++;
+        leasesBehindAcks += request.followsAcks ? 1 : 0;
         open.add(request);
         check(open.size() <= 8, "requests in flight", open.size());
         travel(() -> {
@@ -211,7 +213,8 @@ final class SimulatedWorker {
     private void leased(LeaseRequest request, List<Leased> messages) {
         open.remove(request);
         unstarted.addAll(messages);
-        report(now -> machine.leased(request, messages, queue.maxDeliveries, MAX_PREFETCH_BYTES, now));
+        report(now -> machine.leased(
+                request, messages, queue.maxDeliveries, MAX_PREFETCH_BYTES, queue.hasBlockedBacklog(), now));
     }
 
     private void leaseFailed(LeaseRequest request, Failure failed) {

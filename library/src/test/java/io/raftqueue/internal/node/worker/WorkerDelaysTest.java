@@ -107,7 +107,7 @@ class WorkerDelaysTest {
 
     @Test
     void failedRenewalIsRetriedAfter200Milliseconds() {
-        machine.leased(start(), List.of(new Message(1, 0)), 20, Long.MAX_VALUE, 0);
+        machine.leased(start(), List.of(new Message(1, 0)), 20, Long.MAX_VALUE, false, 0);
         assertThat(machine.takeEffects()).anyMatch(Effect.Extend.class::isInstance);
 
         machine.extended(false, 0, 0);
@@ -117,7 +117,7 @@ class WorkerDelaysTest {
 
     @Test
     void maxRunExcludesTheWaitForAThread() {
-        machine.leased(start(), List.of(new Message(1, ofSeconds(30).toNanos())), 20, Long.MAX_VALUE, 0);
+        machine.leased(start(), List.of(new Message(1, ofSeconds(30).toNanos())), 20, Long.MAX_VALUE, false, 0);
         Task<Message> task = ((Effect.Start<Message>) take(Effect.Start.class)).task();
         assertThat(machine.taskStarted(task, ofSeconds(2).toNanos())).isNotNull();
 
@@ -133,7 +133,7 @@ class WorkerDelaysTest {
     void replacementSettlesAtOnceWhatWasUnconfirmed(boolean acked, boolean failed) {
         List<Message> handled = List.of(new Message(1, ofSeconds(30).toNanos()));
         Settlement settlement = acked ? Settlement.ack() : Settlement.nack("declined");
-        machine.leased(start(), handled, 20, Long.MAX_VALUE, 0);
+        machine.leased(start(), handled, 20, Long.MAX_VALUE, false, 0);
         Task<Message> task = ((Effect.Start<Message>) take(Effect.Start.class)).task();
         assertThat(machine.taskStarted(task, 0)).isNotNull();
         var outcome = new WorkerMachine.Outcome<Message>(settlement, handled, List.of(), false);

@@ -1,0 +1,56 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.StubServer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests the requests of a distant worker whose groups deliver one message at a time. */
+class GroupRoundTripsTest {
+    @Test
+    void acksAndTheNextLeaseShareARequest() throws IOException, InterruptedException {
+        var shared = new CountDownLatch(20);
+        try (var fixture = new SingleNodeFixture();
+                HttpAdapter http =
+                        HttpAdapter.builder(fixture.node).address("localhost:0").start();
+                StubServer observer = StubServer.withRule((connection, request) -> {
+                    if (isAckAndLease(
+                            ClientRequest.decode(StubServer.bodyOf(request)).request())) {
+                        shared.countDown();
+                    }
+                    return StubServer.forward(http.address(), request);
+                });
+                FaultProxy link = new FaultProxy(observer.address()).delay(Duration.ofMillis(10));
+                RaftQueueClient client =
+                        RaftQueueClient.builder().to(link.address()).open()) {
+            for (int i = 0; i < 1_000; i++) {
+                fixture.queue().send("m", SendOptions.none().group("g" + i % 4));
+            }
+
+            client.queue("orders", PayloadCodec.string()).subscribe(8, delivery -> {});
+
+            assertThat(shared.await(30, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    private static boolean isAckAndLease(ClientRequest request) {
+        List<Command> commands =
+                request instanceof ClientRequest.Apply apply ? apply.batch().commands() : List.of();
+        return commands.size() == 2
+                && commands.get(0) instanceof DeliveryCommand.Ack
+                && commands.get(1) instanceof DeliveryCommand.Lease;
+    }
+}
