@@ -183,14 +183,14 @@ final class DeliveryRules {
         fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.forWorker(), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
             fetched.add(messages);
-            if (inRuns != null) {
-                inRuns.add(messages);
+            if (inRuns == null || inRuns.add(messages)) {
+                messages.forEach(run.tracked().isEmpty() ? queue.tracked::add : queue.tracked::update);
             }
         });
         List<Result> parts = new ArrayList<>(fetched.size());
         for (List<TrackedMessage> messages : fetched) {
             if (inRuns != null) {
-                inRuns.mark(messages);
+                inRuns.finish(messages);
             }
             TrackedMessage first = messages.get(0);
             parts.add(leased(queue, messages, index, millis, lease.epochMillis() > 0)
@@ -274,6 +274,7 @@ final class DeliveryRules {
         return alike && run.maxBytes() <= room;
     }
 
+    /** Returns the messages as leased. The caller stores them. */
     private List<TrackedMessage> lease(QueueData queue, HeadRun run, DeliveryCommand.Lease lease, long until) {
         boolean alreadyTracked = !run.tracked().isEmpty();
         List<TrackedMessage> messages = alreadyTracked ? run.tracked() : queue.trackFirst(run.count());
@@ -283,13 +284,8 @@ final class DeliveryRules {
             if (lease.epochMillis() > 0 && message.firstDeliveredAtMillis == 0) {
                 message.firstDeliveredAtMillis = lease.epochMillis();
             }
-            if (alreadyTracked) {
-                queue.tracked.setState(message, StoredState.LEASED, until);
-            } else {
-                message.state = StoredState.LEASED;
-                message.until = until;
-                queue.tracked.add(message);
-            }
+            message.state = StoredState.LEASED;
+            message.until = until;
         }
         return messages;
     }

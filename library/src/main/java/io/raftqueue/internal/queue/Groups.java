@@ -32,9 +32,9 @@ final class Groups {
         return first == null || first.get(0) != group ? 0 : Math.abs(first.get(1));
     }
 
-    /** Returns the id of the group's oldest message that is not leased, or 0. */
-    long firstUnleased(long group) {
-        Row first = members.ceiling(group, 1);
+    /** Returns the id of the group's oldest message after this id that is not leased, or 0. */
+    long nextUnleased(long group, long afterId) {
+        Row first = members.ceiling(group, afterId + 1);
         return first == null || first.get(0) != group ? 0 : first.get(1);
     }
 

@@ -20,9 +20,10 @@ final class LeasedRuns {
     /** The last id of each run, by group; 0 stands for no group. */
     private final Map<Long, Long> ends = new TreeMap<>();
 
-    /** The group of the latest message, and the length of its run. */
+    /** The group of the latest message, its id, and the length of its run. */
     private long group;
 
+    private long lastId;
     private int length;
 
     LeasedRuns(QueueData queue, DeliveryCommand.Pipelining pipelining, long time) {
@@ -34,7 +35,8 @@ final class LeasedRuns {
     /** Returns the message that continues the run of the latest group, or null if that run is complete. */
     @Nullable
     HeadRun continuation() {
-        TrackedMessage next = group == 0 || length >= pipelining.runLength() ? null : queue.tracked.nextInGroup(group);
+        TrackedMessage next =
+                group == 0 || length >= pipelining.runLength() ? null : queue.tracked.nextInGroup(group, lastId);
         boolean deliverable = next != null
                 && next.state == StoredState.READY
                 && !next.hasExpired(time)
@@ -45,32 +47,39 @@ final class LeasedRuns {
     /** Returns the first messages of the head that belong together: one with a group, or several without. */
     HeadRun head(int max, long maxBytes) {
         TrackedMessage first = queue.trackedHead();
-        HeadRun head = queue.headRun(first != null && first.group != 0 ? 1 : max, maxBytes, time);
         if (first != null && first.group != 0) {
-            return head;
+            return queue.headRun(1, maxBytes, time);
         }
         if ((first == null ? queue.range().firstId() : first.id) < ends.getOrDefault(0L, 0L)) {
             return new HeadRun(List.of(), 0, 0); // a lower priority, and the ids of a run must ascend
         }
+        HeadRun head = queue.headRun(max, maxBytes, time);
         int ungrouped =
                 (int) head.tracked().stream().takeWhile(each -> each.group == 0).count();
         return ungrouped == head.tracked().size() ? head : queue.headRun(ungrouped, maxBytes, time);
     }
 
-    /** Records messages from {@link #continuation} or {@link #head} that have been leased. */
-    void add(List<TrackedMessage> part) {
+    /**
+     * Adds messages from {@link #continuation} or {@link #head} to their run, and returns whether they must be stored now,
+     * to leave the head of the queue. A continuation is blocked by its group anyway, so it waits for {@link #finish}.
+     */
+    boolean add(List<TrackedMessage> part) {
         TrackedMessage last = part.get(part.size() - 1);
-        length = last.group == group ? length + 1 : 1;
+        boolean continues = group != 0 && last.group == group;
+        length = continues ? length + 1 : 1;
         group = last.group;
+        lastId = last.id;
         if (group != 0 || pipelining.sequential()) {
             ends.put(group, last.id);
+            part.forEach(message -> message.runEnd = continues ? 0 : last.id);
         }
+        return !continues;
     }
 
-    /** Stores the end of their run in these messages, once the lease is complete. */
-    void mark(List<TrackedMessage> part) {
-        Long end = ends.get(part.get(0).group);
-        if (end != null) {
+    /** Stores these messages with the end of their run, unless they already are. Call it once the lease is complete. */
+    void finish(List<TrackedMessage> part) {
+        long end = ends.getOrDefault(part.get(0).group, 0L);
+        if (part.get(0).runEnd != end) {
             for (TrackedMessage message : part) {
                 message.runEnd = end;
                 queue.tracked.update(message);
@@ -98,7 +107,7 @@ final class LeasedRuns {
         if (previous == null || previous.state != StoredState.LEASED || previous.entry != message.entry) {
             return false;
         }
-        TrackedMessage next = queue.tracked.nextInGroup(message.group);
+        TrackedMessage next = queue.tracked.nextInGroup(message.group, 0);
         return next != null && next.id == message.id;
     }
 }

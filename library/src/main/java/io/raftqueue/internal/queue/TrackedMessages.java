@@ -133,10 +133,10 @@ final class TrackedMessages {
         return message.state == StoredState.READY && !message.available ? groups.head(message.group) : 0;
     }
 
-    /** Returns the oldest message of a group that is not leased, or null. */
+    /** Returns the oldest message of a group after this id that is not leased, or null. */
     @Nullable
-    TrackedMessage nextInGroup(long group) {
-        return live.find(groups.firstUnleased(group));
+    TrackedMessage nextInGroup(long group, long afterId) {
+        return live.find(groups.nextUnleased(group, afterId));
     }
 
     /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
