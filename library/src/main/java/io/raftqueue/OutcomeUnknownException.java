@@ -1,7 +1,8 @@
 package io.raftqueue;
 
 /**
- * Thrown when a call times out without a response. The request may have been applied, or may still be applied later.
+ * Thrown when a call times out without a response, or a client cannot verify a rejection that came through a proxy.
+ * The request may have been applied, or may still be applied later.
  */
 public final class OutcomeUnknownException extends RaftQueueException {
     private static final long serialVersionUID = 1L;

@@ -229,21 +229,25 @@ public sealed interface ClientRequest {
         private static Fence read(WireReader in) {
             long session = in.getVarint(1, Long.MAX_VALUE, "session");
             long request = in.getVarint(1, Long.MAX_VALUE, "request");
-            ClientRole role = ClientRole.parse(in.getString(Name.MAX_LENGTH, "role"));
-            if (role == ClientRole.BROWSE) {
-                throw in.malformed("the role browse cannot open a session");
-            }
-            return new Fence(session, request, role, ClientRequest.queue(in));
+            return new Fence(session, request, sessionRole(in), ClientRequest.queue(in));
         }
     }
 
+    private static ClientRole sessionRole(WireReader in) {
+        ClientRole role = ClientRole.parse(in.getString(Name.MAX_LENGTH, "role"));
+        if (role == ClientRole.BROWSE) {
+            throw in.malformed("the role browse cannot open a session");
+        }
+        return role;
+    }
+
     /**
-     * Applies no-ops at positions of sends that a node has rejected. The response has the results of those that another copy of
+     * Applies no-ops at positions of commands that were rejected. The response has the results of those that another copy of
      * the request had applied, and the others can no longer be. Needs format level 8.
      */
     record Resolve(long session, long request, List<Position> positions) implements ClientRequest {
-        /** The position of a send, and its queue, for which the client needs the role send. */
-        public record Position(int index, String queue) {}
+        /** The position of a command, and a role that the client has for a queue. Only the role receive gets messages. */
+        public record Position(int index, ClientRole role, String queue) {}
 
         @Override
         public int minVersion() {
@@ -253,7 +257,9 @@ public sealed interface ClientRequest {
         @Override
         public void write(WireWriter out, int version) {
             out.putByte(12).putVarint(session).putVarint(request).putVarint(positions.size());
-            positions.forEach(position -> out.putVarint(position.index()).putString(position.queue()));
+            positions.forEach(position -> out.putVarint(position.index())
+                    .putString(position.role().word())
+                    .putString(position.queue()));
         }
 
         private static Resolve read(WireReader in) {
@@ -262,7 +268,8 @@ public sealed interface ClientRequest {
             int max = ClientCommand.MAX_COMMANDS_PER_REQUEST;
             List<Position> positions = new ArrayList<>();
             for (int left = in.getCount(1, max, 3, "number of positions"); left > 0; left--) {
-                positions.add(new Position((int) in.getVarint(0, max - 1, "position"), ClientRequest.queue(in)));
+                positions.add(new Position(
+                        (int) in.getVarint(0, max - 1, "position"), sessionRole(in), ClientRequest.queue(in)));
             }
             return new Resolve(session, request, positions);
         }

@@ -258,7 +258,9 @@ class ClientBehindBalancerTest {
         fixture.replica.full(true);
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            fixture.replica.leaderless(new String(request, StandardCharsets.ISO_8859_1).contains("the payload"));
+            if (new String(request, StandardCharsets.ISO_8859_1).contains("the payload")) {
+                fixture.replica.leaderless(true);
+            }
             return response;
         };
 
@@ -321,13 +323,17 @@ class ClientBehindBalancerTest {
     /** The cluster creates a session on its first request, and rejects a session that starts with the second. */
     @Test
     void secondRequestIsRetriedAfterFirstWasRejected() {
-        balancer.rule = (connection, request) -> StubServer.proxyResponse(401);
-        assertThatThrownBy(() -> queue.send("refused")).isInstanceOf(NotAllowedException.class);
-        balancer.rule = (connection, request) -> {
-            byte[] response = forward(connection, request);
-            return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
-        };
-        queue.send("a");
+        try (RaftQueueClient fresh =
+                RaftQueueClient.builder().to(balancer.address()).open()) {
+            RaftQueue<String> orders = fresh.queue("orders", PayloadCodec.string());
+            balancer.rule = (connection, request) -> StubServer.proxyResponse(401);
+            assertThatThrownBy(() -> orders.send("refused")).isInstanceOf(NotAllowedException.class);
+            balancer.rule = (connection, request) -> {
+                byte[] response = forward(connection, request);
+                return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
+            };
+            orders.send("a");
+        }
 
         assertThat(stored()).containsExactly("a");
     }

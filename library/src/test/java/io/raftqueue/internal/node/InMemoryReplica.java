@@ -76,6 +76,10 @@ public class InMemoryReplica implements Replica {
     private volatile boolean holdingResponses;
     private volatile boolean leaderless;
     private volatile boolean full;
+
+    /** If set, every command fails with it. */
+    volatile RuntimeException rejection;
+
     private volatile boolean closed;
     private volatile int formatLevel = CommandCodec.LEVEL;
     private volatile boolean levelUnknown;
@@ -251,6 +255,8 @@ public class InMemoryReplica implements Replica {
                 if (!response.completeExceptionally(new NoLeaderException("no leader"))) {
                     late.accept(null);
                 }
+            } else if (rejection != null) {
+                response.completeExceptionally(rejection);
             } else if (full && command.bodies() > 0) {
                 rejectedAsFull.incrementAndGet();
                 response.completeExceptionally(new StorageFullException("no room"));

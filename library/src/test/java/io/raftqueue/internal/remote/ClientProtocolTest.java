@@ -57,8 +57,9 @@ class ClientProtocolTest {
                         new Envelope(
                                 2,
                                 null,
-                                new ClientRequest.Resolve(7, 3, List.of(new ClientRequest.Resolve.Position(5, "q")))),
-                        "02 00 0c 07 03 01 05 0171"),
+                                new ClientRequest.Resolve(
+                                        7, 3, List.of(new ClientRequest.Resolve.Position(5, ClientRole.SEND, "q")))),
+                        "02 00 0c 07 03 01 05 0473656e64 0171"),
                 Arguments.of(
                         new Envelope(
                                 2,

@@ -2,16 +2,12 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
-import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +33,8 @@ final class LaneRequest {
     final Exchange exchange;
     final int epoch;
     final long session;
-    private final long request;
+    final long request;
+    final LaneSession.@Nullable Grant grant;
     private final int firstPosition;
 
     /** Empty for a fence. */
@@ -68,6 +65,7 @@ final class LaneRequest {
         this.session = numbers.id();
         this.request = numbers.request();
         this.firstPosition = calls.isEmpty() ? 0 : calls.get(0).position;
+        this.grant = numbers.grant;
         this.calls = calls;
         this.fenceFor = fenceFor;
         this.after = after;
@@ -135,75 +133,27 @@ final class LaneRequest {
         return state;
     }
 
-    private static boolean isRefusal(Result result, Result.Refusal reason) {
+    static boolean isRefusal(Result result, Result.Refusal reason) {
         return result instanceof Result.Refused refused && refused.reason() == reason;
     }
 
-    /**
-     * Returns the request that finds out whether sends which this node rejected for lack of space were applied through another,
-     * or null if there are none.
-     */
-    ClientRequest.@Nullable Resolve toResolveRequest(ServerReply reply) {
-        if (reply.response().failures().isEmpty() || reply.response().level() < CommandCodec.LEVEL_8) {
-            return null;
-        }
-        List<ClientRequest.Resolve.Position> positions = new ArrayList<>();
-        for (int i = 0; i < calls.size(); i++) {
-            if (isRejectedByThisNode(reply.response(), i)) {
-                positions.add(new ClientRequest.Resolve.Position(firstPosition + i, targetQueue(calls.get(i).command)));
-            }
-        }
-        return positions.isEmpty() ? null : new ClientRequest.Resolve(session, request, positions);
+    /** Whether the cluster no longer has the result of the position. */
+    static boolean isForgotten(Result result) {
+        return isRefusal(result, Result.Refusal.NO_SUCH_SESSION) || isRefusal(result, Result.Refusal.REQUEST_OVER);
     }
 
-    private boolean isRejectedByThisNode(ProtocolResponse response, int call) {
-        ClientFailure rejection = rejection(response, call);
-        return rejection != null
-                && (rejection.kind() == ClientFailure.Kind.STORAGE_FULL
-                        || rejection.kind() == ClientFailure.Kind.OVERLOADED)
-                && sendsMessages(calls.get(call).command);
-    }
-
-    private static boolean sendsMessages(Command command) {
-        return command instanceof SendingCommand.AckAndSend
-                || (CommandChecks.role(command) == ClientRole.SEND && command.bodies() > 0);
-    }
-
-    /** Returns a queue for which the sender of this command has the role send. */
-    private static String targetQueue(Command command) {
-        return command instanceof SendingCommand.AckAndSend ack
-                ? ack.sends().get(0).queue()
-                : command.queue();
-    }
-
-    private static @Nullable ClientFailure rejection(ProtocolResponse response, int call) {
-        return response.failures().isEmpty()
-                ? null
-                : response.failures().get(response.results().isEmpty() ? 0 : call);
-    }
-
-    /**
-     * @param resolved the results of {@link #toResolveRequest}, which are missing if it failed; null if it was not needed
-     */
-    void complete(ServerReply reply, @Nullable List<@Nullable Result> resolved) {
-        List<@Nullable Result> results = reply.response().results();
-        int nextResolved = 0;
+    /** @param results those of the response; empty if the request was rejected as a whole */
+    void complete(List<@Nullable Result> results, Rejections rejections) {
         for (int i = 0; i < calls.size(); i++) {
             CommandCall call = calls.get(i);
-            ClientFailure rejection = rejection(reply.response(), i);
-            Result result = i < results.size() ? results.get(i) : null;
-            boolean inDoubt = exchange.maybeApplied;
-            if (resolved != null && isRejectedByThisNode(reply.response(), i)) {
-                result = nextResolved < resolved.size() ? resolved.get(nextResolved++) : null;
-                inDoubt = result == null;
-                rejection = result == null || showsNeverApplied(result) ? rejection : null;
-            }
-            if (rejection != null) {
-                call.failFinally(inDoubt ? Server.rejectedOnRetry(rejection.text()) : rejection.exception());
+            Result own = i < results.size() ? results.get(i) : null;
+            Result result = own == null ? rejections.result(i) : own;
+            RuntimeException failure = own == null ? rejections.failure(i) : null;
+            if (failure != null) {
+                call.failFinally(failure);
             } else if (result == null) {
                 call.fail(new IllegalStateException("a server omitted a result"));
-            } else if (isRefusal(result, Result.Refusal.NO_SUCH_SESSION)
-                    || isRefusal(result, Result.Refusal.REQUEST_OVER)) {
+            } else if (isForgotten(result)) {
                 call.failFinally(new OutcomeUnknownException("outcome unknown: it was sent " + exchange.attempts
                         + " times, and the cluster no longer has its result; it may have been applied"));
             } else if (isRefusal(result, Result.Refusal.PASSED_OVER)) {
@@ -215,13 +165,6 @@ final class LaneRequest {
                 }
             }
         }
-    }
-
-    /** Whether the position of a send was skipped or holds a no-op, whose result depends on whether its queue exists. */
-    private static boolean showsNeverApplied(Result resolved) {
-        return resolved instanceof Result.Done
-                || isRefusal(resolved, Result.Refusal.NO_SUCH_QUEUE)
-                || isRefusal(resolved, Result.Refusal.PASSED_OVER);
     }
 
     /** Fails the calls of a request that has no response. */

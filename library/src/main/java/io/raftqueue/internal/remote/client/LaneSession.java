@@ -1,6 +1,10 @@
 package io.raftqueue.internal.remote.client;
 
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.remote.CommandChecks;
 import java.security.SecureRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Numbers the calls of one lane: by session, request number and position. The state machine applies a position once,
@@ -22,6 +26,17 @@ final class LaneSession {
         /** Loaded lazily, because seeding it is slow. */
         static final SecureRandom RANDOM = new SecureRandom();
     }
+
+    /** A role of the client for a queue. */
+    record Grant(ClientRole role, String queue) {
+        static Grant neededFor(Command command) {
+            return new Grant(CommandChecks.role(command), command.queue());
+        }
+    }
+
+    /** What authorized the last successful fence. */
+    @Nullable
+    Grant grant;
 
     private long id;
     private long request;

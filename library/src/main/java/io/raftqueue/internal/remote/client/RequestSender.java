@@ -4,12 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.time.Clock;
@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RequestSender {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
+    private static final int MAX_RESOLVE_ATTEMPTS = 5;
 
     private final Servers servers;
     private final Clock clock;
@@ -418,11 +419,18 @@ final class RequestSender {
     private void finish(Lane lane, LaneRequest request, Outcome outcome) {
         long tookNanos = clock.nanoTime() - request.exchange.startedAt;
         ServerReply reply = outcome.reply;
-        List<@Nullable Result> resolved = reply == null ? null : resolveRejections(request, reply);
+        Rejections rejections = null;
+        if (reply != null) {
+            rejections = new Rejections(request, reply.response());
+        } else if (outcome.failure instanceof NotAllowedException
+                || outcome.failure instanceof MessageTooLargeException) {
+            rejections = new Rejections(request, outcome.failure);
+        }
+        ServerReply resolved = rejections == null || rejections.isEmpty() ? null : verify(request, rejections);
         int queued;
         lock.lock();
         try {
-            lane.resolve(request, reply == null && request.exchange.maybeApplied);
+            lane.resolve(request, rejections == null ? request.exchange.maybeApplied : rejections.isInDoubt());
             if (reply != null && request.exchange.attempts == 1) {
                 lane.size.onResponse(request.bytes, tookNanos);
             }
@@ -431,9 +439,10 @@ final class RequestSender {
             lock.unlock();
         }
         try {
-            if (reply != null) {
+            if (rejections != null) {
                 publish(reply);
-                request.complete(reply, resolved);
+                publish(resolved);
+                request.complete(reply == null ? List.of() : reply.response().results(), rejections);
             } else if (outcome.failure != null) {
                 request.fail(outcome.failure);
             } else {
@@ -450,24 +459,48 @@ final class RequestSender {
         }
     }
 
-    /** A proxy may have sent the request to another node first, which had the space. See {@link LaneRequest#complete}. */
-    private @Nullable List<@Nullable Result> resolveRejections(LaneRequest request, ServerReply reply) {
-        ClientRequest.Resolve resolve = request.toResolveRequest(reply);
-        if (resolve == null || !servers.isProxied()) {
+    /** Finds out whether other copies of rejected calls were applied, and returns the response that says so, if any. */
+    private @Nullable ServerReply verify(LaneRequest request, Rejections rejections) {
+        if (!servers.isProxied()) {
+            rejections.onDirectConnection();
             return null;
         }
-        try {
-            return servers.attempt(new Exchange(request.exchange.epoch, clock), resolve)
-                    .response()
-                    .results();
-        } catch (AttemptFailure | RuntimeException e) {
-            LOG.debug("the outcome of rejected sends remains unknown", e);
-            return List.of();
+        ServerReply reply = resolve(request, rejections.toResolveRequest(true));
+        if (reply != null && reply.response().results().isEmpty()) { // for lack of a role
+            reply = resolve(request, rejections.toResolveRequest(false));
         }
+        rejections.onResolved(reply == null ? List.of() : reply.response().results());
+        return reply;
+    }
+
+    /** Tries a few times, because a node that had no capacity for the calls may have none for the question either. */
+    private @Nullable ServerReply resolve(LaneRequest request, ClientRequest.Resolve resolve) {
+        var exchange = new Exchange(request.exchange.epoch, clock);
+        while (servers.canResolve() && !isStopped() && !request.isUnwanted()) {
+            try {
+                ServerReply reply = servers.attempt(exchange, resolve);
+                if (reply.response().results().stream().allMatch(Objects::nonNull)) {
+                    return reply;
+                }
+            } catch (AttemptFailure e) {
+                LOG.debug("a request for the outcome of rejected calls failed", e);
+            } catch (RuntimeException e) {
+                LOG.debug("the outcome of rejected calls remains unknown", e);
+                break;
+            }
+            if (exchange.attempts >= MAX_RESOLVE_ATTEMPTS) {
+                break;
+            }
+            exchange.backOff(servers.backoffNanos(exchange.attempts));
+        }
+        return null;
     }
 
     /** The callers must be completed even if a listener fails, or fetched messages would be lost. */
-    private void publish(ServerReply reply) {
+    private void publish(@Nullable ServerReply reply) {
+        if (reply == null) {
+            return;
+        }
         try {
             onResponse.accept(reply);
         } catch (RuntimeException | Error e) {
@@ -512,8 +545,13 @@ final class RequestSender {
         try {
             if (rejection != null && !lane.needsFence()) {
                 rejected = lane.removeLike(authorizedBy, order);
+            } else if (rejection != null) {
+                // Later calls wait for a new session, so that they are rejected before they are sent, and not in doubt.
+                onFenceEnded(
+                        lane, request, rejection instanceof NotAllowedException ? LaneSession.State.EXPIRED : null);
             } else if (responded) {
-                onFenceEnded(lane, request, rejection == null ? LaneSession.State.OPEN : null);
+                lane.session.grant = LaneSession.Grant.neededFor(authorizedBy);
+                onFenceEnded(lane, request, LaneSession.State.OPEN);
             }
             end(lane, request, 0, 0);
         } finally {

@@ -92,6 +92,11 @@ final class Server implements AutoCloseable {
         return level < CommandCodec.LEVEL_7 && isLegacy();
     }
 
+    /** Whether its cluster is known to support {@link ClientRequest.Resolve}. */
+    boolean canResolve() {
+        return level >= CommandCodec.LEVEL_8;
+    }
+
     /** Returns how long this server has asked the client to wait with {@code Retry-After}; 0 or less if it has not. */
     long nanosUntilRetry() {
         return retryAt - clock.nanoTime();

@@ -128,7 +128,13 @@ final class Servers implements AutoCloseable {
      * cluster is back, so later calls are certainly not applied.
      */
     private boolean mayHaveBeenRepeated(ClientRequest request, AttemptFailure failure) {
-        return failure.kind == AttemptFailure.Kind.REJECTED && request instanceof ClientRequest.Apply && isProxied();
+        return (failure.kind == AttemptFailure.Kind.REJECTED || failure.kind == AttemptFailure.Kind.REDIRECT)
+                && request instanceof ClientRequest.Apply
+                && isProxied();
+    }
+
+    boolean canResolve() {
+        return servers.stream().anyMatch(Server::canResolve);
     }
 
     boolean isProxied() {

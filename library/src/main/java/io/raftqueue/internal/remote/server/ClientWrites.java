@@ -149,7 +149,7 @@ final class ClientWrites {
     /** The session is opened only now, so that idle clients hold none. */
     private List<Command> leaseCommands(ClientRequest.AwaitLease request) {
         return List.of(
-                noOp(request.session(), 1, request.lease().queue()),
+                noOp(request.session(), 1, 0, request.lease().queue()),
                 new ClientCommand(request.session(), request.request(), 0, supported(request.lease())));
     }
 
@@ -164,11 +164,11 @@ final class ClientWrites {
 
     CompletableFuture<ProtocolResponse> fence(ClientRequest.Fence request, ClientPermissions permissions) {
         CommandChecks.check(permissions, request.role(), request.queue());
-        Command open = noOp(request.session(), 1, request.queue());
+        Command open = noOp(request.session(), 1, 0, request.queue());
         List<CompletableFuture<Result>> results = submit(
                 request.request() == 1
                         ? List.of(open)
-                        : List.of(open, noOp(request.session(), request.request(), request.queue())));
+                        : List.of(open, noOp(request.session(), request.request(), 0, request.queue())));
         return responses.applied(
                 List.of(request.queue()),
                 List.of(results.get(results.size() - 1)),
@@ -180,19 +180,16 @@ final class ClientWrites {
         List<String> queues = new ArrayList<>();
         List<Command> noOps = new ArrayList<>();
         for (ClientRequest.Resolve.Position position : request.positions()) {
-            CommandChecks.check(permissions, ClientRole.SEND, position.queue());
+            CommandChecks.check(permissions, position.role(), position.queue());
             queues.add(position.queue());
-            noOps.add(new ClientCommand(
-                    request.session(),
-                    request.request(),
-                    position.index(),
-                    new DeliveryCommand.PassTime(position.queue())));
+            noOps.add(noOp(request.session(), request.request(), position.index(), position.queue()));
         }
-        return responses.applied(queues, submit(noOps), i -> false, 0);
+        return responses.applied(
+                queues, submit(noOps), i -> request.positions().get(i).role() == ClientRole.RECEIVE, 0);
     }
 
-    private static Command noOp(long session, long request, String queue) {
-        return new ClientCommand(session, request, 0, new DeliveryCommand.PassTime(queue));
+    private static Command noOp(long session, long request, int position, String queue) {
+        return new ClientCommand(session, request, position, new DeliveryCommand.PassTime(queue));
     }
 
     /** If the backend throws, for example an OutOfMemoryError, every command fails so that the client is notified. */

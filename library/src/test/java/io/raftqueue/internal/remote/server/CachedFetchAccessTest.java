@@ -46,7 +46,8 @@ class CachedFetchAccessTest {
 
     static List<ClientRequest> requestsOfASender() {
         return List.of(
-                new ClientRequest.Resolve(SESSION, 1, List.of(new ClientRequest.Resolve.Position(0, "orders"))),
+                new ClientRequest.Resolve(
+                        SESSION, 1, List.of(new ClientRequest.Resolve.Position(0, ClientRole.SEND, "orders"))),
                 new ClientRequest.Fence(SESSION, 1, ClientRole.SEND, "orders"),
                 firstRequest(SEND));
     }
