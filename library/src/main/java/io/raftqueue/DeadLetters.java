@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dead-letter queue (DLQ) of a queue: messages that exceeded the delivery limit, were rejected, or expired while
@@ -46,6 +47,44 @@ public interface DeadLetters<T> {
      * @return the number of requeued messages
      */
     int requeueFirst(int max);
+
+    /**
+     * Starts a redrive, and returns at once. The cluster carries it out, through failovers and restarts, and examines each
+     * message once. If an equal redrive is running, this returns that one. Requires all members to run 0.4.0 or later.
+     *
+     * <p>A dead letter that stays in its queue is {@linkplain #requeue(long) requeued}. Between queues, each message moves
+     * atomically, in id order, and gets a new id and the target's time to live. It keeps its key, group, priority and
+     * headers, is never dropped as a duplicate, and loses its name, so that it replaces no message. While the target is full,
+     * the redrive waits. A client needs the role admin for every queue involved.
+     *
+     * @throws IllegalArgumentException if this queue or the target does not exist, only one of them is an SQS FIFO queue, or
+     *     the target is the {@code deadLetterQueue} that holds the messages
+     * @throws OverloadedException if 10 redrives of this queue are running
+     * @since 0.4.0
+     */
+    default RedriveStatus redrive(RedriveOptions options) {
+        throw new UnsupportedOperationException("redrive");
+    }
+
+    /**
+     * Returns the queue's running redrives and the last 10 that have ended, the newest first. The read is linearizable.
+     * A client requires servers of 0.4.0 or later.
+     *
+     * @since 0.4.0
+     */
+    default List<RedriveStatus> redrives() {
+        throw new UnsupportedOperationException("redrives");
+    }
+
+    /**
+     * Cancels a redrive, unless it has ended. It moves no message after this call, and returns none that it has moved.
+     *
+     * @return its final status, or null if it is not among the {@link #redrives()}
+     * @since 0.4.0
+     */
+    default @Nullable RedriveStatus cancelRedrive(long id) {
+        throw new UnsupportedOperationException("cancelRedrive");
+    }
 
     /**
      * Permanently deletes a dead letter.

@@ -410,6 +410,19 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
+     * Raises the setting {@code timeToLive}, and applies it to the stored messages too, except dead letters and messages with
+     * a time to live of their own. {@link #configure} affects only later sends. Not atomic: if the call fails, repeat it.
+     * Requires all members to run 0.4.0 or later.
+     *
+     * @param timeToLive zero for no limit. If it equals the setting, nothing changes
+     * @throws IllegalArgumentException if it is shorter than the setting, or out of range
+     * @since 0.4.0
+     */
+    default void extendTimeToLive(Duration timeToLive) {
+        throw new UnsupportedOperationException("extendTimeToLive");
+    }
+
+    /**
      * Returns the message that {@link #poll()} would return now, without removing it, or null if there is none.
      *
      * @throws CodecException with the message, if it cannot be decoded

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MoveDeadLetters;
+import io.raftqueue.internal.queue.RedriveStep;
 import io.raftqueue.internal.queue.ShortenDelays;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -33,7 +34,12 @@ class InterfaceParityTest {
                     "DeadLetters.delete",
                     "DeadLetters.size"),
             "HTTP and JMX read and change the settings through NodeSettings",
-            List.of("RaftNode.configureQueue", "RaftQueue.configure", "RaftQueue.settings", "RaftQueue.changeSettings"),
+            List.of(
+                    "RaftNode.configureQueue",
+                    "RaftQueue.configure",
+                    "RaftQueue.settings",
+                    "RaftQueue.changeSettings",
+                    "RaftQueue.extendTimeToLive"),
             "a worker runs on the application's threads",
             List.of("RaftQueue.subscribe"),
             "only programs written for jgroups-raft call it",
@@ -48,6 +54,8 @@ class InterfaceParityTest {
     private static final Map<String, List<String>> NOT_IN_HTTP = Map.of(
             "the server makes no callbacks",
             List.of("RaftNode.addListener", "RaftNode.removeListener"),
+            "started through BulkOperations, which lets the route authorize the dead-letter queue",
+            List.of("DeadLetters.redrive"),
             "part of the status",
             List.of("RaftNode.id"),
             "exposed by GET /metrics, through Metric",
@@ -69,6 +77,8 @@ class InterfaceParityTest {
                     "RaftQueue.settle"),
             "the attribute Ready shows it",
             List.of("RaftQueue.size"),
+            "JMX requeues in place, and has no error groups to select from",
+            List.of("DeadLetters.redrive", "DeadLetters.redrives", "DeadLetters.cancelRedrive"),
             "JMX has no streams",
             List.of("RaftNode.backup"),
             "a property of the handle, not of the queue",
@@ -102,6 +112,8 @@ class InterfaceParityTest {
                         .filter(type -> type.isRecord() && type.isAssignableTo(Command.class))
                         // The leader submits it for the setting deadLetterQueue, and its own package builds it.
                         .filter(type -> !type.isEquivalentTo(MoveDeadLetters.class))
+                        // Likewise, for a running redrive.
+                        .filter(type -> !type.isEquivalentTo(RedriveStep.class))
                         // The leader submits it after its machine has slept.
                         .filter(type -> !type.isEquivalentTo(ShortenDelays.class))
                         .filter(type -> type.getConstructorCallsToSelf().stream()

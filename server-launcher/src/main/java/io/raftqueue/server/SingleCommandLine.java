@@ -12,6 +12,7 @@ import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
 import io.raftqueue.server.client.messages.PeekCommand;
 import io.raftqueue.server.client.messages.ReceiveCommand;
+import io.raftqueue.server.client.messages.RedriveCommand;
 import io.raftqueue.server.client.messages.SearchCommand;
 import io.raftqueue.server.client.messages.SendCommand;
 import io.raftqueue.server.client.terminal.CompletionCommand;
@@ -59,6 +60,7 @@ final class SingleCommandLine implements ServerOptions.Program {
             PeekCommand.Dead.class,
             ErrorsCommand.class,
             QueueCommands.Requeue.class,
+            RedriveCommand.class,
             MessageCommands.Edit.class,
             MessageCommands.Release.class,
             MessageCommands.Remove.class,

@@ -6,7 +6,6 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
@@ -153,7 +152,7 @@ final class Inspection<T> {
                 message.deliveries(),
                 memberName(message, found),
                 toInstant(message.until(), found),
-                error == null ? defaultError(message.state()) : new String(error.payload(), StandardCharsets.UTF_8),
+                error == null ? message.state().defaultError() : new String(error.payload(), StandardCharsets.UTF_8),
                 reason(message.state()),
                 toInstant(message.diedAt(), found),
                 message.blockedBy(),
@@ -172,16 +171,6 @@ final class Inspection<T> {
             case FAILED -> MessageStatus.Reason.FAILED;
             case REJECTED -> MessageStatus.Reason.REJECTED;
             case EXPIRED -> MessageStatus.Reason.EXPIRED;
-            case READY, LEASED, DELAYED -> null;
-        };
-    }
-
-    /** Returns the error text for a dead letter whose consumer gave none. */
-    static @Nullable String defaultError(StoredState state) {
-        return switch (state) {
-            case FAILED -> Origin.NO_ERROR;
-            case EXPIRED -> "its time to live expired";
-            case REJECTED -> "a worker rejected it without a reason";
             case READY, LEASED, DELAYED -> null;
         };
     }

@@ -1,119 +1,117 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.queue.CancelRedrive;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Redrive;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StartRedrive;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
-import io.raftqueue.internal.text.MessageSizes;
-import io.raftqueue.internal.text.ReservedHeaders;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** Moves messages from a dead-letter queue to another queue, in id order. An instance serves one call. Not thread-safe. */
-final class Redriver {
+/** Submits the commands that redrive the dead letters of one queue, and explains their refusals. */
+record Redriver(ReplicatedNode node, ReplicatedQueue<?> queue) {
     private static final Set<StoredState> WAITING = Set.of(StoredState.READY, StoredState.DELAYED);
 
-    private static final Set<String> REMOVED_HEADERS =
-            Set.of(ReservedHeaders.ORIGIN, ReservedHeaders.ERROR, ReservedHeaders.ID_SALT, ReservedHeaders.NAME);
-
-    /** Keeps a command small enough not to delay the sends that share its log. */
-    private static final int BATCH_BYTES = 256 << 10;
-
-    private final ReplicatedNode node;
-    private final ReplicatedQueue<?> holder;
-    private final String target;
-    private final UnaryOperator<MessageBody> edit;
-    private long moved;
-
-    Redriver(ReplicatedNode node, ReplicatedQueue<?> holder, String target, UnaryOperator<MessageBody> edit) {
-        this.node = node;
-        this.holder = holder;
-        this.target = target;
-        this.edit = edit;
+    /** @param authorize gets each queue that the redrive may change, and throws to prevent it */
+    RedriveStatus start(RedriveOptions options, Consumer<String> authorize) {
+        queue.awaitReadBarrier();
+        String name = queue.name();
+        String holder = options.includesMoved() ? node.settingValues(name).deadLetterQueue() : null;
+        if (holder == null && !options.includesOwn()) {
+            throw new IllegalArgumentException(
+                    "queue " + name + " has no deadLetterQueue: its dead letters stay in it");
+        }
+        String target = Objects.requireNonNullElse(options.target(), name);
+        var start = new StartRedrive(
+                name,
+                options.includesOwn(),
+                holder,
+                target.equals(name),
+                List.of(target),
+                options.ids(),
+                options.error(),
+                options.rate(),
+                node.clock.currentTimeMillis());
+        start.forEachOtherQueue(authorize);
+        Result result = Calls.await(queue.propose(start));
+        if (result instanceof Result.Redrives started) {
+            return new ReportedRedrive(started.redrives().get(0));
+        }
+        throw refusal(target, result);
     }
 
-    /** Moves those of the messages that are still waiting, and returns their number. */
-    long run(List<Long> ids) {
-        holder.checkOpen();
-        NavigableSet<Long> remaining = new TreeSet<>(ids);
-        while (!remaining.isEmpty()) {
-            int limit = Math.min(remaining.size(), DeliveryCommand.MAX_DEAD_LETTERS);
-            QueueBackend.Messages page =
-                    Calls.await(node.backend.messages(holder.name(), WAITING, remaining.first(), limit));
-            if (page.messages().isEmpty()) {
-                break;
+    List<RedriveStatus> list() {
+        queue.checkOpen();
+        return Calls.await(node.backend.redrives(queue.name(), queue.deadline())).stream()
+                .<RedriveStatus>map(ReportedRedrive::new)
+                .toList();
+    }
+
+    @Nullable
+    RedriveStatus cancel(long id) {
+        queue.checkOpen();
+        return id > 0
+                        && Calls.await(queue.propose(new CancelRedrive(queue.name(), id)))
+                                instanceof Result.Redrives found
+                        && !found.redrives().isEmpty()
+                ? new ReportedRedrive(found.redrives().get(0))
+                : null;
+    }
+
+    /** Moves one message back from the dead-letter queue, with another body. Returns false if it does not wait there. */
+    boolean returnEdited(String holder, long id, UnaryOperator<MessageBody> edit) {
+        queue.checkOpen();
+        while (true) { // until the message has moved or is gone: the log may rewrite its body in between
+            QueueBackend.Messages found = Calls.await(node.backend.messages(holder, WAITING, id, 1));
+            StoredBody stored =
+                    found.messages().isEmpty() || found.messages().get(0).id() != id
+                            ? null
+                            : StoredBody.read(
+                                    node.backend,
+                                    holder,
+                                    found.queueUid(),
+                                    WAITING,
+                                    found.messages().get(0));
+            if (stored == null) {
+                return false;
             }
-            List<Rewritten> batch = read(page, remaining);
-            if (!batch.isEmpty()
-                    && submit(new Redrive(holder.name(), page.queueUid(), false, target, batch)) < batch.size()) {
-                // Messages were gone or rewritten, or the target became full. Another attempt tells which.
-                batch.forEach(message -> remaining.add(message.id()));
+            var edited = new DeliveryCommand.Rewritten(
+                    id,
+                    stored.message().bodyQueue(),
+                    stored.message().body(),
+                    edit.apply(Redrive.withoutHistory(stored.body())));
+            Result result = Calls.await(
+                    queue.propose(new Redrive(holder, found.queueUid(), false, queue.name(), List.of(edited))));
+            if (!(result instanceof Result.Requeued requeued)) {
+                throw refusal(queue.name(), result);
+            } else if (requeued.count() == 1) {
+                return true;
             }
         }
-        return moved;
     }
 
-    /** Reads the wanted messages at the start of the page, and removes the ids that it has passed. */
-    private List<Rewritten> read(QueueBackend.Messages page, NavigableSet<Long> remaining) {
-        var batch = new ArrayList<Rewritten>();
-        long bytes = 0;
-        for (StoredMessage message : page.messages()) {
-            StoredBody stored = remaining.contains(message.id())
-                    ? StoredBody.read(node.backend, holder.name(), page.queueUid(), WAITING, message)
-                    : null;
-            if (stored != null) {
-                MessageBody body = edit.apply(withoutHistory(stored.body()));
-                bytes += body.size() + MessageSizes.headerBytes(body.contentType(), body.headers());
-                if (bytes > BATCH_BYTES && !batch.isEmpty()) {
-                    break;
-                }
-                batch.add(new Rewritten(
-                        message.id(),
-                        stored.message().bodyQueue(),
-                        stored.message().body(),
-                        body));
-            }
-            remaining.headSet(message.id(), true).clear();
-        }
-        return batch;
-    }
-
-    private static MessageBody withoutHistory(MessageBody body) {
-        var headers = new TreeMap<>(body.headers());
-        headers.keySet().removeAll(REMOVED_HEADERS);
-        return body.withHeaders(headers);
-    }
-
-    /** Returns the number of messages that the command moved. */
-    private int submit(Redrive command) {
-        int count = ReplicatedDeadLetters.nextBatch(target, moved, "requeued", () -> {
-            Result result = Calls.await(holder.propose(command));
-            if (result instanceof Result.Requeued requeued) {
-                return requeued.count();
-            }
-            throw refusal(result);
-        });
-        moved += count;
-        return count;
-    }
-
-    private RuntimeException refusal(Result result) {
-        String prefix = "nothing was moved from queue " + holder.name() + " to " + target + ": ";
-        if (result.equals(new Result.Refused(Result.Refusal.QUEUE_REQUIRED))) {
-            return new IllegalArgumentException(prefix + "that queue does not exist");
-        } else if (result.equals(new Result.Refused(Result.Refusal.DEAD_LETTER_KIND))) {
-            return new IllegalArgumentException(prefix + "either both or neither must be an SQS FIFO queue");
-        }
-        return node.refusals.of(target, result);
+    private RuntimeException refusal(String target, Result result) {
+        String reason = !(result instanceof Result.Refused refused)
+                ? null
+                : switch (refused.reason()) {
+                    case NO_SUCH_QUEUE -> "there is no queue " + queue.name();
+                    case QUEUE_REQUIRED -> "there is no queue " + target + "; create it first, by configuring it";
+                    case DEAD_LETTER_KIND ->
+                        "either both or neither of the source and queue " + target + " must be an SQS FIFO queue";
+                    default -> null;
+                };
+        return reason == null
+                ? node.refusals.of(queue.name(), result)
+                : new IllegalArgumentException("nothing was redriven: " + reason);
     }
 }

@@ -10,6 +10,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StartRedrive;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.text.TimeText;
 
@@ -58,6 +59,9 @@ final class Refusals {
                 new OverloadedException(
                         "not applied: nothing was sent to queue " + queue
                                 + ": the limit on idempotency keys is reached, and this queue has used up its share of them; send without a key, shorten its deduplicationWindow, or retry when older keys have expired");
+            case TOO_MANY_REDRIVES ->
+                new OverloadedException("not applied: queue " + queue + " already has " + StartRedrive.MAX_RUNNING
+                        + " running redrives; wait for the end of one, or cancel one");
             case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
             case TOO_LARGE ->
                 new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")

@@ -5,6 +5,8 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -109,10 +111,6 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
      * @param before the number of messages that this call has already processed
      */
     private <N extends Number> N nextBatch(long before, String verb, Supplier<N> command) {
-        return nextBatch(queue.name(), before, verb, command);
-    }
-
-    static <N extends Number> N nextBatch(String queue, long before, String verb, Supplier<N> command) {
         try {
             return command.get();
         } catch (RaftQueueException e) {
@@ -120,11 +118,26 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
                 throw e;
             }
             throw new OutcomeUnknownException(
-                    before + " dead letters of queue " + queue + " were " + verb
+                    before + " dead letters of queue " + queue.name() + " were " + verb
                             + ", and there may be more: call again for the rest; the cause: "
                             + e.getMessage(),
                     e);
         }
+    }
+
+    @Override
+    public RedriveStatus redrive(RedriveOptions options) {
+        return new Redriver(node, queue).start(options, other -> {}); // a client's server authorizes the command
+    }
+
+    @Override
+    public List<RedriveStatus> redrives() {
+        return new Redriver(node, queue).list();
+    }
+
+    @Override
+    public @Nullable RedriveStatus cancelRedrive(long id) {
+        return new Redriver(node, queue).cancel(id);
     }
 
     long requeueAll(List<Long> ids) {

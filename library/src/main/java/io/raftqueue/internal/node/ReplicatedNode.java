@@ -19,6 +19,8 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.Role;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
@@ -255,14 +257,20 @@ public final class ReplicatedNode
     }
 
     @Override
-    public <T> long redrive(RaftQueue<?> holder, List<Long> ids, RaftQueue<T> target, @Nullable T payload) {
-        var edits = new ReplicatedDeadLetters<>((ReplicatedQueue<T>) target, this);
-        return new Redriver(
-                        this,
-                        (ReplicatedQueue<?>) holder,
-                        target.name(),
-                        body -> payload == null ? body : edits.edited(body, payload))
-                .run(ids);
+    public RedriveStatus startRedrive(RaftQueue<?> queue, RedriveOptions options, Consumer<String> authorize) {
+        return new Redriver(this, (ReplicatedQueue<?>) queue).start(options, authorize);
+    }
+
+    @Override
+    public boolean canRedrive() {
+        return backend.formatLevel() >= CommandCodec.LEVEL_8;
+    }
+
+    @Override
+    public <T> boolean returnEdited(RaftQueue<T> queue, String holder, long id, T payload) {
+        var edits = new ReplicatedDeadLetters<>((ReplicatedQueue<T>) queue, this);
+        return new Redriver(this, (ReplicatedQueue<T>) queue)
+                .returnEdited(holder, id, body -> edits.edited(body, payload));
     }
 
     @Override
@@ -472,6 +480,12 @@ public final class ReplicatedNode
         Name.checked("queue name", name);
         long timeoutNanos = Calls.nanos(timeout == null ? options.deadline() : timeout);
         return onCallbackThread(changeSettings(name, QueueSetting.change(values), timeoutNanos));
+    }
+
+    @Override
+    public CompletableFuture<Void> changeSettingsAndExtend(String name, Map<String, String> values, Duration timeout) {
+        return onCallbackThread(
+                new SettingsChange(this, name, QueueSetting.change(values), Calls.nanos(timeout)).submitAndExtend());
     }
 
     @Override

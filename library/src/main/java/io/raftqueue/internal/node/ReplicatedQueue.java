@@ -571,6 +571,18 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     @Override
+    public void extendTimeToLive(Duration timeToLive) {
+        handle.checkOpen();
+        Calls.await(new SettingsChange(
+                        node,
+                        name,
+                        current -> SettingValues.withPublic(
+                                current, SettingValues.toPublic(current).timeToLive(timeToLive)),
+                        view.timeoutNanos)
+                .submitAndExtend());
+    }
+
+    @Override
     public @Nullable Message<T> peek() {
         BrowseIterator head = browseIterator(1, true);
         return head.hasNext() ? decoded(head.next()) : null;

@@ -4,6 +4,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.queue.CancelRedrive;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.ConfigureOptions;
@@ -17,6 +18,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.queue.StartRedrive;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RefusedRequest;
 import java.time.Duration;
@@ -140,6 +142,16 @@ final class ReplicatedRawQueues implements RawQueues {
             throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + queue);
         }
         return result;
+    }
+
+    @Override
+    public CompletableFuture<Result> startRedrive(StartRedrive start) {
+        return submit(() -> start);
+    }
+
+    @Override
+    public CompletableFuture<Result.Redrives> cancelRedrive(String queue, long id) {
+        return submit(() -> new CancelRedrive(queue, id)).thenApply(Result.Redrives.class::cast);
     }
 
     @Override

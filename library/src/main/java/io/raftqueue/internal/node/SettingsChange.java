@@ -36,9 +36,18 @@ final class SettingsChange {
     }
 
     CompletableFuture<Void> submit() {
+        return submit(false);
+    }
+
+    /** Like {@link #submit()}, but the TTL must not shrink, and also applies to the stored messages. */
+    CompletableFuture<Void> submitAndExtend() {
+        return submit(true);
+    }
+
+    private CompletableFuture<Void> submit(boolean extend) {
         return node.backend
                 .readBarrier(queue, deadline)
-                .thenComposeAsync(upToDate -> propose(), this::runOnNewThread)
+                .thenComposeAsync(upToDate -> propose(extend), this::runOnNewThread)
                 .thenAccept(result -> check(node, queue, deadLetterQueue, result));
     }
 
@@ -80,7 +89,7 @@ final class SettingsChange {
         node.threads.named("settings").newThread(task).start();
     }
 
-    private CompletableFuture<Result> propose() {
+    private CompletableFuture<Result> propose(boolean extend) {
         Settings current = node.settingValues(queue);
         Settings updated = change.apply(current);
         Map<Setting, Long> changed = SettingValues.changed(current, updated);
@@ -106,6 +115,17 @@ final class SettingsChange {
                         Map.of(),
                         Set.of(),
                         node.clock.currentTimeMillis());
-        return node.backend.submit(new Command.Configure(queue, changed, options), deadline);
+        var configure = new Command.Configure(queue, changed, options);
+        if (!extend || !changed.containsKey(Setting.TIME_TO_LIVE)) {
+            return node.backend.submit(configure, deadline);
+        }
+        var ttl =
+                new TimeToLiveChange(node, queue, current.get(Setting.TIME_TO_LIVE), updated.get(Setting.TIME_TO_LIVE));
+        if (!ttl.grows()) {
+            throw nothingChanged("only a longer timeToLive can be applied to the waiting messages of queue " + queue
+                    + "; a shorter one is for later sends");
+        }
+        // A large backlog may outlast the deadline, and must not be left with the old setting.
+        return ttl.extendAround(() -> node.backend.submit(configure, node.deadline(node.options.deadline())));
     }
 }

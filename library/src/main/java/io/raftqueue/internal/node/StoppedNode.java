@@ -162,9 +162,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
                 found.deliveries(),
                 null,
                 notYetDue ? Instant.ofEpochMilli(now + found.until() - clusterTime) : null,
-                error == null
-                        ? Inspection.defaultError(found.state())
-                        : new String(error.payload(), StandardCharsets.UTF_8),
+                error == null ? found.state().defaultError() : new String(error.payload(), StandardCharsets.UTF_8),
                 Inspection.reason(found.state()),
                 found.diedAt() == 0 ? null : Instant.ofEpochMilli(now + found.diedAt() - clusterTime),
                 found.blockedBy(),

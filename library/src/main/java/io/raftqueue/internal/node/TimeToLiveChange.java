@@ -25,9 +25,13 @@ final class TimeToLiveChange {
         this.after = after;
     }
 
+    boolean grows() {
+        return before > 0 && (after == 0 || after > before);
+    }
+
     /** Whether the TTL grows, and all members can extend that of stored messages. */
     boolean canExtend() {
-        return before > 0 && (after == 0 || after > before) && node.backend.formatLevel() >= step(0).level();
+        return grows() && node.backend.formatLevel() >= step(0).level();
     }
 
     /** Returns the result of {@code configure}, which submits the new settings. */

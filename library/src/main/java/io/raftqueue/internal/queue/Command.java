@@ -30,6 +30,9 @@ public sealed interface Command
                 DeliveryCommand,
                 MoveDeadLetters,
                 Redrive,
+                StartRedrive,
+                RedriveStep,
+                CancelRedrive,
                 ShortenDelays,
                 ExtendExpiry,
                 SendingCommand {

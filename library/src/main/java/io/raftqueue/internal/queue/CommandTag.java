@@ -54,7 +54,10 @@ enum CommandTag {
     SETTLE_ANY_DELIVERY(37, 8, DeliveryCommand.SettleAnyDelivery::read),
     EXTEND_EXPIRY(38, 8, ExtendExpiry::read),
     LEASE_WITH_ORDER(39, 8, DeliveryCommand.Lease::readWithOrder),
-    REDRIVE(40, 8, Redrive::read);
+    REDRIVE(40, 8, Redrive::read),
+    START_REDRIVE(41, 8, (queue, in, bodies) -> StartRedrive.read(queue, in)),
+    REDRIVE_STEP(42, 8, RedriveStep::read),
+    CANCEL_REDRIVE(43, 8, (queue, in, bodies) -> new CancelRedrive(queue, in.getNumber("id of a redrive")));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores failed and rejected dead letters in the queue's dead-letter queue and removes them here, in one step. The
  * leader proposes it, because the state machine has no bodies. A message is skipped unless it is still that dead letter,
- * and none is moved past one for which the target has no capacity.
+ * and none is moved past one for which the target has no capacity, or which a redrive has yet to examine.
  *
  * @param readAtIndex the applied index at which the dead letters were read
  * @param moved at least one; each with its body's current location, and the body to store in the target
@@ -93,7 +93,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
                 continue; // it would not even fit into the empty target, so the others must not wait for it
             }
             bytes += message.bytes;
-            if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
+            if (!target.hasCapacityFor(messages.size() + 1, bytes) || source.redrives.awaits(message.id)) {
                 break;
             }
             messages.add(source.describe(message));
@@ -189,7 +189,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
                     || message.body != item.body()) {
                 continue;
             }
-            if (!to.hasCapacityFor(1, message.bytes)) {
+            if (!to.hasCapacityFor(1, message.bytes) || queue.redrives.awaits(message.id)) {
                 break;
             }
             to.addMoved(item.content(), message.priority, batch.slot + i, batch);

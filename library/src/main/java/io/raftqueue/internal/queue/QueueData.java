@@ -32,6 +32,10 @@ final class QueueData {
 
     private ReturnableIds returnable = new ReturnableIds();
     final Counters counters;
+
+    /** Empty before level 8. */
+    final RedriveTasks redrives = new RedriveTasks();
+
     private ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
     private QueueMetadata metadata = QueueMetadata.NONE;
 
@@ -484,7 +488,12 @@ final class QueueData {
 
     /** Returns the heap bytes that grow with this queue's content, except for its idempotency keys. Not replicated. */
     long heapBytes() {
-        long bytes = tracked.heapBytes() + range.heapBytes() + bodies.heapBytes() + returnable.heapBytes() + labelBytes;
+        long bytes = tracked.heapBytes()
+                + range.heapBytes()
+                + bodies.heapBytes()
+                + returnable.heapBytes()
+                + labelBytes
+                + redrives.heapBytes();
         for (PurgedMessages purge : purges) {
             bytes += purge.heapBytes();
         }
@@ -528,7 +537,8 @@ final class QueueData {
                         tracked.prioritized(),
                         rateLimit == null ? 0 : rateLimit.tokens()),
                 settings,
-                metadata);
+                metadata,
+                redrives.progress());
     }
 
     /** Returns the send time of the first ready message, even if its group blocks it; 0 if none is ready. */
@@ -635,6 +645,7 @@ final class QueueData {
             out.putVarint(purges.size());
             purges.forEach(purge -> purge.write(image, uid, level));
             image.out().putVarint(lastRequeueEntry);
+            redrives.write(image.out());
         }
     }
 
@@ -687,6 +698,9 @@ final class QueueData {
             queue.purges.add(PurgedMessages.read(in, uid, firstId, queue.bodies, level));
         }
         queue.lastRequeueEntry = level < CommandCodec.LEVEL_8 ? 0 : in.getNumber("entry of the last requeue");
+        if (level >= CommandCodec.LEVEL_8) {
+            queue.redrives.read(name, in);
+        }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");

@@ -336,6 +336,18 @@ public final class QueueState {
         return queues.findQueueWithExpiredKeys(clusterTime);
     }
 
+    /**
+     * Returns up to {@code limit} messages of a redrive that can take a step at the given time, or null.
+     *
+     * @param turn increases from call to call, so that no redrive starves
+     */
+    public @Nullable RedrivePage findRedrivePage(long turn, long clusterTime, int limit) {
+        List<RedriveTask> due = queues.dueRedrives(clusterTime);
+        return due.isEmpty()
+                ? null
+                : due.get(Math.floorMod(turn, due.size())).nextPage(queues, appliedIndex, clusterTime, limit);
+    }
+
     /** Returns the current delays of each queue that has any. */
     public List<RunningDelays> runningDelays() {
         return queues.all().stream()

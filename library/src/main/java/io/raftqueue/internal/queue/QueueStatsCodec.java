@@ -6,6 +6,7 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -90,7 +91,8 @@ public final class QueueStatsCodec {
                         extended ? in.getSmallNumber("prioritized") : 0,
                         extended ? in.getSmallNumber("tokens") : 0),
                 extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
-                QueueMetadata.NONE);
+                QueueMetadata.NONE,
+                List.of());
     }
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */

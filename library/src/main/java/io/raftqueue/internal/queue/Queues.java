@@ -40,12 +40,15 @@ final class Queues {
     /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, QueueData> byName = new TreeMap<>();
 
-    /** The queues that have a due time. Like the next two fields, up to date after each batch. */
+    /** The queues that have a due time. Like the next three fields, up to date after each batch. */
     private final TreeSet<QueueData> byDue = new TreeSet<>(
             Comparator.comparingLong((QueueData queue) -> queue.indexedDue).thenComparing(QueueData::name));
 
     /** See {@link MoveDeadLetters#isSource}. */
     private final TreeMap<String, QueueData> moveSources = new TreeMap<>();
+
+    /** The queues that have a running redrive. */
+    private final TreeMap<String, QueueData> redriving = new TreeMap<>();
 
     /** The sum of {@link QueueData#heapBytes}. */
     private long indexedBytes;
@@ -335,6 +338,14 @@ final class Queues {
         return null;
     }
 
+    /** Returns the redrives that can take a step at this time. */
+    List<RedriveTask> dueRedrives(long time) {
+        return redriving.values().stream()
+                .flatMap(queue -> queue.redrives.running().stream())
+                .filter(task -> task.isDue(this, time))
+                .toList();
+    }
+
     /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
         return byDue.isEmpty() ? Long.MAX_VALUE : byDue.first().indexedDue;
@@ -354,6 +365,11 @@ final class Queues {
             moveSources.put(queue.name(), queue);
         } else {
             moveSources.remove(queue.name());
+        }
+        if (queue.redrives.running().isEmpty()) {
+            redriving.remove(queue.name());
+        } else {
+            redriving.put(queue.name(), queue);
         }
         long bytes = queue.heapBytes();
         indexedBytes += bytes - queue.indexedBytes;
@@ -477,6 +493,7 @@ final class Queues {
         onCountChanged();
         byDue.remove(queue);
         moveSources.remove(queue.name());
+        redriving.remove(queue.name());
         indexedBytes -= queue.indexedBytes;
         touched.remove(queue);
         sends.keys.drop(queue);

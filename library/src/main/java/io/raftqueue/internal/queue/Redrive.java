@@ -3,10 +3,14 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes messages from a queue and stores them in another, each in one step. There they have new ids and no names, are
@@ -23,6 +27,9 @@ import java.util.function.LongConsumer;
  */
 public record Redrive(String queue, long queueUid, boolean dead, String target, List<Rewritten> messages)
         implements Command {
+    private static final List<String> REMOVED_HEADERS =
+            List.of(ReservedHeaders.ORIGIN, ReservedHeaders.ERROR, ReservedHeaders.ID_SALT, ReservedHeaders.NAME);
+
     public Redrive {
         messages = List.copyOf(messages);
         if (messages.isEmpty() || messages.size() > DeliveryCommand.MAX_DEAD_LETTERS) {
@@ -53,7 +60,7 @@ public record Redrive(String queue, long queueUid, boolean dead, String target, 
 
     static Command read(String queue, WireReader in, Bodies bodies) {
         long uid = CommandCodec.readUid(in);
-        boolean dead = in.getVarint(0, 1, "whether dead letters are moved") == 1;
+        boolean dead = in.getFlag();
         List<Rewritten> messages = Rewritten.readAll(in, bodies);
         String target = Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name"));
         return new Redrive(queue, uid, dead, target, messages);
@@ -81,12 +88,10 @@ public record Redrive(String queue, long queueUid, boolean dead, String target, 
             return resultForMissingQueue(batch);
         }
         QueueData to = batch.queues.find(target);
-        if (to == null) {
-            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
-        } else if (to.settings().isFifo() != queue.settings().isFifo()) {
-            return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
+        Result.Refused refused = checkTarget(queue, to);
+        if (refused != null) {
+            return refused;
         }
-        batch.queues.touched.add(to);
         int moved = 0;
         for (int i = 0; i < messages.size(); i++) {
             Rewritten item = messages.get(i);
@@ -96,14 +101,12 @@ public record Redrive(String queue, long queueUid, boolean dead, String target, 
                     || message.state().isDead() != dead) {
                 continue;
             }
-            if (message.bodyQueue() != item.bodyQueue() || message.body() != item.body()) {
+            if (!isUnchanged(message, item)) {
                 break;
             }
-            if (!to.hasCapacityFor(1, item.content().size())) {
+            if (!move(queue, Objects.requireNonNull(to), item, batch.slot + i, batch)) {
                 return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
             }
-            to.addMoved(item.content(), item.content().priority(), batch.slot + i, batch);
-            batch.deliveries.delete(queue, new DeliveryCommand.Delete(queue.name(), item.id()));
             moved++;
         }
         return new Result.Requeued(moved);
@@ -112,5 +115,38 @@ public record Redrive(String queue, long queueUid, boolean dead, String target, 
     @Override
     public Result resultForMissingQueue(BatchContext batch) {
         return new Result.Requeued(0);
+    }
+
+    /** Returns a dead letter in the form in which it is redriven. */
+    public static MessageBody withoutHistory(MessageBody body) {
+        var headers = new TreeMap<>(body.headers());
+        REMOVED_HEADERS.forEach(headers::remove);
+        return body.withHeaders(headers);
+    }
+
+    /** Returns why no message can move to the target, or null. */
+    static Result.@Nullable Refused checkTarget(QueueData source, @Nullable QueueData target) {
+        if (target == null) {
+            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
+        }
+        return target.settings().isFifo() == source.settings().isFifo()
+                ? null
+                : new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
+    }
+
+    /** Whether the body was neither edited nor rewritten since it was read. */
+    static boolean isUnchanged(StoredMessage message, Rewritten read) {
+        return message.bodyQueue() == read.bodyQueue() && message.body() == read.body();
+    }
+
+    /** Moves a message that is not leased. Returns false, and changes nothing, if the target has no capacity for it. */
+    static boolean move(QueueData source, QueueData target, Rewritten message, int slot, BatchContext batch) {
+        if (!target.hasCapacityFor(1, message.content().size())) {
+            return false;
+        }
+        batch.queues.touched.add(target);
+        target.addMoved(message.content(), message.content().priority(), slot, batch);
+        batch.deliveries.delete(source, new DeliveryCommand.Delete(source.name(), message.id()));
+        return true;
     }
 }

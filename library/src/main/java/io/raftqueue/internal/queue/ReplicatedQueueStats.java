@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param putBack the number of times a taken message was returned
  * @param refused messages rejected because the queue was full
  * @param metadata not sent to clients
+ * @param redrives the newest first; sent to clients only on request
  */
 public record ReplicatedQueueStats(
         String name,
@@ -46,7 +47,8 @@ public record ReplicatedQueueStats(
         long refused,
         Deliveries deliveries,
         Settings settings,
-        QueueMetadata metadata) {
+        QueueMetadata metadata,
+        List<RedriveProgress> redrives) {
     /**
      * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
      */

@@ -226,6 +226,13 @@ public sealed interface Result {
     /** How far a command came that works in steps: it has covered the messages below {@code nextId}. */
     record Progress(long nextId, boolean finished) implements Result {}
 
+    /** Redrives of one queue, the newest first. */
+    record Redrives(List<RedriveProgress> redrives) implements Result {
+        public Redrives {
+            redrives = List.copyOf(redrives);
+        }
+    }
+
     /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {
@@ -284,7 +291,9 @@ public sealed interface Result {
         NO_DEAD_LETTER_QUEUE(16),
         /** Only one of a queue and its dead-letter queue is {@link Setting#FIFO}. */
         DEAD_LETTER_KIND(17),
-        DEAD_LETTER_CYCLE(18);
+        DEAD_LETTER_CYCLE(18),
+        /** A redrive has to wait for the end of another. Used from level 8 on. */
+        TOO_MANY_REDRIVES(19);
 
         /** The number used in the wire format. */
         private final int number;

@@ -92,7 +92,11 @@ public final class ResultCodec {
                     Result.Progress.class,
                     (progress, out) -> out.putVarint(progress.nextId()).putFlag(progress.finished()),
                     in -> new Result.Progress(in.getNumber("id"), in.getFlag()))
-            .add(Result.Leased.class, ResultCodec::writeLeasedWithOrder, ResultCodec::readLeasedWithOrder);
+            .add(Result.Leased.class, ResultCodec::writeLeasedWithOrder, ResultCodec::readLeasedWithOrder)
+            .add(
+                    Result.Redrives.class,
+                    (result, out) -> RedriveProgress.writeAll(result.redrives(), out),
+                    in -> new Result.Redrives(RedriveProgress.readAll(in)));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;

@@ -56,6 +56,7 @@ import java.util.function.IntFunction;
  *              varint creation and modification time; varint number of labels, each, ascending: strings name and value;
  *              with a rate limit: varint credit and time of its {@link TokenBucket}
  *              (8) varint number of unfinished purges, oldest first, each: see {@link PurgedMessages#write}
+ *              (8) varint entry of the last requeue; the redrives: see {@link RedriveTasks#write}
  * </pre>
  */
 final class StateSnapshot {

@@ -6,6 +6,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The state of a message in its queue. */
 public enum StoredState {
@@ -46,5 +47,15 @@ public enum StoredState {
 
     public boolean isDead() {
         return this == FAILED || this == REJECTED || this == EXPIRED;
+    }
+
+    /** Returns the error text for a dead letter whose consumer gave none. */
+    public @Nullable String defaultError() {
+        return switch (this) {
+            case FAILED -> Origin.NO_ERROR;
+            case EXPIRED -> "its time to live expired";
+            case REJECTED -> "a worker rejected it without a reason";
+            case READY, LEASED, DELAYED -> null;
+        };
     }
 }

@@ -111,6 +111,19 @@ public sealed interface ClientRequest {
         }
     }
 
+    /** Reads the redrives of a queue after a read barrier. They are the only result of the response. */
+    record GetRedrives(String queue) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(13).putString(queue);
+        }
+    }
+
     /** Lists up to {@code limit} messages of a queue in the given states, starting at id {@code from}. */
     record Browse(String queue, Set<StoredState> states, long from, int limit) implements ClientRequest {
         @Override
@@ -401,6 +414,7 @@ public sealed interface ClientRequest {
             case 10 -> Select.readInDeliveryOrder(in);
             case 11 -> AwaitLease.readAsBatch(in);
             case 12 -> Resolve.read(in);
+            case 13 -> new GetRedrives(queue(in));
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

@@ -24,6 +24,7 @@ final class DueDeliveries {
     private final OwnCommand expiring;
     private final LogCleaner cleaner;
     private final DeadLetterMover deadLetters;
+    private final RedriveDriver redrives;
     private long expiredAt;
 
     private long movedTo = -1;
@@ -34,6 +35,7 @@ final class DueDeliveries {
         this.expiring = new OwnCommand(core);
         this.cleaner = new LogCleaner(core);
         this.deadLetters = new DeadLetterMover(core);
+        this.redrives = new RedriveDriver(core);
     }
 
     /** Called when a leader's first entry has advanced the clock by the time that passed without a leader. */
@@ -62,6 +64,7 @@ final class DueDeliveries {
             }
         }
         deadLetters.tick(now);
+        redrives.tick(now);
         cleaner.tick(now);
     }
 

@@ -5,6 +5,7 @@ import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.RedriveProgress;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Selection;
@@ -106,6 +107,14 @@ public interface QueueBackend extends AutoCloseable {
 
     /** Returns the stats of all queues as applied here. Never blocks. */
     List<ReplicatedQueueStats> allQueueStats();
+
+    /** The redrives of a queue, the newest first. The read is linearizable. */
+    default CompletableFuture<List<RedriveProgress>> redrives(String queue, long deadlineNanos) {
+        return readBarrier(queue, deadlineNanos).thenApply(upToDate -> {
+            ReplicatedQueueStats stats = queueStats(queue);
+            return stats == null ? List.of() : stats.redrives();
+        });
+    }
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
     CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit);

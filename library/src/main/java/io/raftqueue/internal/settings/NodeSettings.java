@@ -19,6 +19,12 @@ public interface NodeSettings {
      */
     CompletableFuture<Void> changeSettings(String queue, Map<String, String> values, @Nullable Duration timeout);
 
+    /** Like {@link #changeSettings}, with the effect of {@link io.raftqueue.RaftQueue#extendTimeToLive}. */
+    default CompletableFuture<Void> changeSettingsAndExtend(
+            String queue, Map<String, String> values, Duration timeout) {
+        throw new IllegalArgumentException("this node cannot extend the time to live of waiting messages");
+    }
+
     /**
      * Returns the node's implementation. An application's own implementation or wrapper of {@link RaftNode} has none,
      * and offers the settings of {@link io.raftqueue.QueueSettings} only.

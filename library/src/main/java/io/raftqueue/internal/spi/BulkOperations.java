@@ -4,10 +4,12 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes many messages of a queue, for searches and bulk actions. The defaults do it one message at a time
@@ -54,13 +56,22 @@ public interface BulkOperations {
         return ids.stream().filter(queue::delete).count();
     }
 
+    /** Whether all members are known to support {@link #startRedrive}. Never blocks. */
+    default boolean canRedrive() {
+        return false;
+    }
+
     /**
-     * Moves those of the messages that are ready or delayed to the target, in id order, and returns their number. Each
-     * moves in one step, which the public API cannot do.
+     * Like {@link io.raftqueue.DeadLetters#redrive}.
      *
-     * @param payload replaces their payloads, unless it is null
+     * @param authorize gets each queue that the redrive may change, and throws to prevent it
      */
-    default <T> long redrive(RaftQueue<?> holder, List<Long> ids, RaftQueue<T> target, @Nullable T payload) {
+    default RedriveStatus startRedrive(RaftQueue<?> queue, RedriveOptions options, Consumer<String> authorize) {
+        throw new IllegalArgumentException("this node cannot start a redrive");
+    }
+
+    /** Moves a message back from the dead-letter queue with another payload. Returns false if it does not wait there. */
+    default <T> boolean returnEdited(RaftQueue<T> queue, String holder, long id, T payload) {
         throw new IllegalArgumentException("this node cannot move messages out of a dead-letter queue");
     }
 }

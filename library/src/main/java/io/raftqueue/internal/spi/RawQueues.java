@@ -2,8 +2,10 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.queue.StartRedrive;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,12 @@ public interface RawQueues {
 
     /** Like {@link #update}, but a longer TTL also applies to the stored messages, from level 8 on. */
     CompletableFuture<Void> updateAndExtend(String queue, Change change);
+
+    /** Completes with {@link Result.Redrives} or {@link Result.Refused}. */
+    CompletableFuture<Result> startRedrive(StartRedrive start);
+
+    /** Completes with the final progress of that redrive, or with none if it is unknown. */
+    CompletableFuture<Result.Redrives> cancelRedrive(String queue, long id);
 
     CompletableFuture<Void> purge(String queue);
 

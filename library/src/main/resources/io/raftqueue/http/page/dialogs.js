@@ -38,7 +38,7 @@ export function dialog({title, content = [], action, danger, onSubmit}) {
   box.showModal();
 }
 
-const field = (label, input, hint) =>
+export const field = (label, input, hint) =>
   h('label', {class: 'field'}, h('span', {}, label), input, hint && h('small', {}, hint));
 
 export function openSendDialog(queue, onSent) {

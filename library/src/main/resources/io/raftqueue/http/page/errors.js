@@ -3,6 +3,7 @@
 import {dialog} from './dialogs.js';
 import {h, reconcile, setText} from './dom.js';
 import {count, duration, pluralize} from './format.js';
+import {errorTexts, openRedriveDialog} from './redrives.js';
 import {changeDeadLetters, scan, withMoved} from './scan.js';
 import {searchUrl} from './search.js';
 import {queuePath} from './server.js';
@@ -65,26 +66,37 @@ export function errorTable(queue, state, roles, holder, onChange) {
   }
 
   function makeRow(group) {
+    errorTexts.set(group.id, group.pattern);
     const link = dead ? searchUrl(queue, 'error', group.id) : searchUrl(queue, 'id', group.exampleId);
     return h('tr', {}, h('th', {scope: 'row'}, h('a', {href: link, title: group.example}, group.pattern || '(blank)')),
       h('td', {class: 'number'}),
       dead && [h('td', {class: 'number wide'}), h('td', {class: 'number wide'}), h('td', {class: 'end'}, roles.includes('admin') && (!holder || holder.admin) && [
-        h('button', {type: 'button', onclick: () => confirm(group, 'requeue')}, 'Requeue these…'), ' ',
-        h('button', {type: 'button', onclick: () => confirm(group, 'delete')}, 'Delete these…')])]);
+        h('button', {type: 'button', onclick: () => confirmRequeue(group)}, 'Requeue these…'), ' ',
+        h('button', {type: 'button', onclick: () => confirmDelete(group)}, 'Delete these…')])]);
   }
 
-  function confirm(group, action) {
-    const verb = action === 'delete' ? 'Delete' : 'Requeue';
+  function question(group, verb, warning = '') {
     const number = `${progress.hidden ? '' : 'at least '}${pluralize(group.count, 'dead letter')}`;
+    return {
+      title: `${verb} ${number} with this error?`,
+      content: [h('pre', {class: 'error-text'}, group.pattern), h('p', {}, warning, 'It includes those that have died of this error since they were counted.')],
+      action: `${verb} ${number}`,
+    };
+  }
+
+  function confirmRequeue(group) {
+    openRedriveDialog(queue, `error=${group.id}`, holder, question(group, 'Requeue'), onChange);
+  }
+
+  function confirmDelete(group) {
+    const {title, content, action} = question(group, 'Delete', 'This cannot be undone. ');
     const status = h('div', {});
     dialog({
-      title: `${verb} ${number} with this error?`,
-      content: [h('pre', {class: 'error-text'}, group.pattern),
-        h('p', {}, action === 'delete' ? 'This cannot be undone.' : holder ? 'They are delivered again.' : 'They return to their original positions, and are delivered again.',
-          ' It includes those that have died of this error since they were counted.'), status],
-      action: `${verb} ${number}`,
-      danger: action === 'delete',
-      onSubmit: () => changeDeadLetters(action, withMoved(`${queuePath(queue)}/dead-letters:${action}?error=${group.id}`, holder), status, onChange),
+      title,
+      content: [...content, status],
+      action,
+      danger: true,
+      onSubmit: () => changeDeadLetters('delete', withMoved(`${queuePath(queue)}/dead-letters:delete?error=${group.id}`, holder), status, onChange),
     });
   }
 

@@ -2,6 +2,7 @@ import {h, setText} from './dom.js';
 import {dialog, toast} from './dialogs.js';
 import {bytes, duration, formatTime, pluralize} from './format.js';
 import {prettyPrint} from './json.js';
+import {startRedrive} from './redrives.js';
 import {queuePath, request} from './server.js';
 
 const PREVIEW_LENGTH = 240;
@@ -113,6 +114,10 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
 
   async function change(action, deadLetters) {
     const ids = deadLetters.map(message => message.id);
+    if (action === 'requeue' && deadLetters[0].movedTo) {
+      await startRedrive(queue, `ids=${ids}&moved=true`);
+      return onChange();
+    }
     let changed = 0;
     while (ids.length) {
       const result = JSON.parse(await request('POST', `${queuePath(queue)}/dead-letters:${action}?ids=${ids.splice(0, IDS_PER_REQUEST)}${movedQuery(deadLetters[0])}`));

@@ -5,6 +5,7 @@ import {errorTable} from './errors.js';
 import {bytes, count, duration, parseMillis, pluralize, rate} from './format.js';
 import {messages} from './json.js';
 import {messageList} from './messages.js';
+import {openRedriveDialog, redriveList} from './redrives.js';
 import {changeDeadLetters, withMoved} from './scan.js';
 import {movedList, searchUrl, searchView} from './search.js';
 import {queuePath, request} from './server.js';
@@ -38,6 +39,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   const tag = h('span', {class: 'tag'});
   const refusal = h('p', {class: 'error-text', role: 'status'});
   const facts = h('p', {class: 'facts'});
+  const redrives = redriveList(name, () => state === 'dead' || state === SEARCH ? refresh() : poller.pollNow());
   const tabs = [...Object.keys(STATES), SEARCH, SETTINGS].map(tabState => {
     const number = h('b', {});
     return {
@@ -60,6 +62,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     h('div', {class: 'charts'}, charts.map(item => item.element)),
     refusal,
     facts,
+    redrives.element,
     h('nav', {class: 'tabs', 'aria-label': 'Messages by state'}, tabs.map(tab => tab.link)),
     body);
   let roles = [];
@@ -134,23 +137,26 @@ export function queueView(name, initialState, initialParams, poller, back) {
       return [];
     }
     if (state === 'dead' && holder()?.admin) {
-      return [['Requeue all…', 'requeue'], ['Purge…', 'delete']].map(([label, action]) =>
-        h('button', {type: 'button', onclick: () => confirmWithMoved(action)}, label));
+      return [['Requeue all…', confirmRequeueWithMoved], ['Purge…', confirmPurgeWithMoved]].map(([label, onclick]) =>
+        h('button', {type: 'button', onclick}, label));
     }
     const button = (label, confirm) => h('button', {type: 'button', onclick: () => queue()[state] ? confirm(queue()) : refresh()}, label);
     return state === 'dead' ? [button('Requeue all…', confirmRequeue), button('Purge…', confirmPurgeDead)] : [button('Purge…', confirmPurge)];
   }
 
-  function confirmWithMoved(action) {
-    const verb = action === 'delete' ? 'Purge' : 'Requeue';
+  function confirmRequeueWithMoved() {
+    const action = `Requeue up to ${pluralize(inState('dead'), 'dead letter')}`;
+    openRedriveDialog(name, 'all=true', holder(), {title: `Requeue all dead letters of ${name}?`, action}, refresh);
+  }
+
+  function confirmPurgeWithMoved() {
     const status = h('div', {});
     dialog({
-      title: `${verb} all dead letters of ${name}?`,
-      content: [h('p', {}, action === 'delete' ? 'They are permanently deleted' : 'They are delivered again',
-        `, including those that wait in ${holder().name}. Its other messages are kept.`), status],
-      action: `${verb} up to ${pluralize(inState('dead'), 'dead letter')}`,
-      danger: action === 'delete',
-      onSubmit: () => changeDeadLetters(action, withMoved(`${queuePath(name)}/dead-letters:${action}?all=true`, holder()), status, refresh),
+      title: `Purge all dead letters of ${name}?`,
+      content: [h('p', {}, `They are permanently deleted, including those that wait in ${holder().name}. Its other messages are kept.`), status],
+      action: `Purge up to ${pluralize(inState('dead'), 'dead letter')}`,
+      danger: true,
+      onSubmit: () => changeDeadLetters('delete', withMoved(`${queuePath(name)}/dead-letters:delete?all=true`, holder()), status, refresh),
     });
   }
 
@@ -165,16 +171,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   }
 
   function confirmRequeue({dead}) {
-    dialog({
-      title: `Requeue ${pluralize(dead, 'dead letter')}?`,
-      content: [h('p', {}, 'They return to their original positions, and are delivered again.')],
-      action: `Requeue ${count(dead)}`,
-      onSubmit: async () => {
-        const response = await request('POST', `${queuePath(name)}/messages:requeue?max=${Math.min(dead, 1e8)}&timeout=60s`);
-        toast(`Requeued ${pluralize(JSON.parse(response).requeued, 'dead letter')}.`);
-        refresh();
-      },
-    });
+    openRedriveDialog(name, 'all=true', null, {title: `Requeue ${pluralize(dead, 'dead letter')}?`, action: `Requeue ${count(dead)}`}, refresh);
   }
 
   function confirmPurgeDead({dead}) {
@@ -289,6 +286,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     }
     charts.forEach(item => item.show(points));
     updateTag(tag, stats);
+    redrives.update(roles.includes('admin'), state === 'dead');
     // The issues above the view name only the largest of the affected queues.
     const reported = poller.overview.troubles.some(issue => issue.kind.endsWith('-refused') && issue.queues.includes(name));
     setText(refusal, reported ? '' : heapRefusal(stats) ?? '');

@@ -27,6 +27,14 @@ export async function settingsForm(queue, admin, onChange) {
     return h('label', {class: 'field'}, h('span', {}, name), input, h('small', {}, hints[name] ?? ''));
   });
 
+  const extend = h('input', {type: 'checkbox'});
+  const extendField = h('label', {class: 'field', hidden: true}, h('span', {}, 'Extend waiting messages'), extend,
+    h('small', {}, 'Applies the longer time to them too. Otherwise it is for later sends only.'));
+  fields.splice(Object.keys(settings).indexOf('timeToLive') + 1, 0, extendField);
+  inputs.timeToLive.addEventListener('input', () => {
+    extendField.hidden = false;
+  });
+
   const currentValue = name => {
     const input = inputs[name];
     if (input.type === 'checkbox') {
@@ -47,7 +55,7 @@ export async function settingsForm(queue, admin, onChange) {
       const changes = Object.fromEntries(Object.keys(settings)
         .filter(name => currentValue(name) !== settings[name]).map(name => [name, currentValue(name)]));
       try {
-        await request('PUT', queuePath(queue), {body: JSON.stringify(changes)});
+        await request('PUT', `${queuePath(queue)}${extend.checked && 'timeToLive' in changes ? '?extendWaiting=true&timeout=60s' : ''}`, {body: JSON.stringify(changes)});
         settings = {...settings, ...changes};
         toast(Object.keys(changes).length ? `Changed ${Object.keys(changes).join(', ')}.` : 'Nothing was changed.');
         onChange();

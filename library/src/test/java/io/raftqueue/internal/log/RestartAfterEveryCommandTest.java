@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.queue.CancelRedrive;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -18,12 +19,14 @@ import io.raftqueue.internal.queue.MoveDeadLetters;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Redrive;
+import io.raftqueue.internal.queue.RedrivePage;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Scheduling;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.ShortenDelays;
+import io.raftqueue.internal.queue.StartRedrive;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -175,7 +178,24 @@ class RestartAfterEveryCommandTest {
          * Returns a random command. Client commands each use a new session, because a restart may lose earlier ones.
          */
         private Command command() {
+            if (random.nextInt(12) == 0) {
+                return redriveTask();
+            }
             return random.nextInt(8) > 0 ? plainCommand() : new ClientCommand(++sessions, 1, 0, plainCommand());
+        }
+
+        private Command redriveTask() {
+            int number = random.nextInt(3);
+            String queue = "q" + number;
+            RedrivePage page = state.findRedrivePage(number, state.time(), 3);
+            if (random.nextInt(5) == 0) {
+                return new CancelRedrive(queue, 1 + random.nextInt(3));
+            } else if (page != null) {
+                return page.prepare((bodyQueue, body) -> MessageCodec.decode(log.body(bodyQueue, body)));
+            }
+            boolean own = random.nextBoolean();
+            return new StartRedrive(
+                    queue, own, own ? null : queue, false, List.of("q" + (number + 1) % 3), List.of(), null, 0, 0);
         }
 
         private Command redrive(String queue, long uid) {

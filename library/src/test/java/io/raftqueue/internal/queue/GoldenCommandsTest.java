@@ -203,6 +203,24 @@ class GoldenCommandsTest {
                         8,
                         new Redrive(
                                 "dead", 5, true, "orders", List.of(new DeliveryCommand.Rewritten(300, 5, 300, hi())))));
+        batches.put(
+                "start-redrive",
+                batch(
+                        8,
+                        new StartRedrive(
+                                "q", false, "dead", false, List.of("t"), List.of(12L, 17L), "5b0e1c77a9d2", 100, 300)));
+        batches.put(
+                "redrive-step",
+                batch(
+                        8,
+                        new RedriveStep(
+                                "q",
+                                new RedriveStep.Basis(5, 2, 3, 77),
+                                302,
+                                9,
+                                List.of(new RedriveStep.Selected(7, 1, -1), new RedriveStep.Selected(300, 4, 0)),
+                                List.of(new DeliveryCommand.Rewritten(300, 6, 300, hi())))));
+        batches.put("cancel-redrive", batch(8, new CancelRedrive("q", 2)));
         assertPinned("/golden/commands-v8.txt", batches);
     }
 
@@ -349,6 +367,11 @@ class GoldenCommandsTest {
                         new Result.Leased(5, 301, 1, 5, 301, 2, 77, 30_000)));
         lists.put("settled", List.of(new Result.Settled(List.of()), new Result.Settled(List.of(0, 7))));
         lists.put("progress", List.of(new Result.Progress(300, true)));
+        var redrive = new RedriveProgress(
+                2, false, "t", "5b0e1c77a9d2", 100, 300, RedriveProgress.State.TARGET_FULL, 9, 7, 4, 1);
+        lists.put(
+                "redrives",
+                List.of(new Result.Redrives(List.of(redrive)), new Result.Refused(Result.Refusal.TOO_MANY_REDRIVES)));
         lists.put("requeued", List.of(new Result.Requeued(300), new Result.Done()));
         lists.put("sent-each", List.of(new Result.SentEach(List.of(300L, 301L, 7L))));
         lists.put("purged", List.of(new Result.Purged(1L << 35)));
@@ -359,7 +382,7 @@ class GoldenCommandsTest {
         lists.put(
                 "refused-at-level-7",
                 Stream.of(Result.Refusal.values())
-                        .filter(reason -> !released.contains(reason))
+                        .filter(reason -> !released.contains(reason) && reason != Result.Refusal.TOO_MANY_REDRIVES)
                         .<Result>map(Result.Refused::new)
                         .toList());
         lists.put(

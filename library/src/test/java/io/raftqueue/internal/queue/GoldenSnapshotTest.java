@@ -264,6 +264,19 @@ class GoldenSnapshotTest {
         assertPinned("v8", "purge", state);
     }
 
+    @Test
+    void level8HasRedrives() {
+        QueueState state = new QueueState();
+        apply(state, 8, 3, new Command.Configure("a", Map.of()));
+        apply(state, 8, 4, new Command.SendAll("q", List.of(message(5, 3_000), message(5, 3_000))));
+        apply(state, 8, 5, new StartRedrive("q", true, null, true, List.of("q"), List.of(), null, 0, 7));
+        apply(state, 8, 6, new StartRedrive("q", false, "q", false, List.of("a"), List.of(), null, 100, 9));
+        apply(state, 8, 7, state.findRedrivePage(0, 7_000, 1).prepare((bodyQueue, body) -> message(5, 3_000)));
+
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/snapshots-v8.txt").bytes("redrives"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
     private static QueueState restore(String version, String name) {
         return QueueState.restore(new GoldenBytes("/golden/snapshots-" + version + ".txt").bytes(name));
     }

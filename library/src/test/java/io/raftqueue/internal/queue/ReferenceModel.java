@@ -146,6 +146,7 @@ final class ReferenceModel {
         long expired;
         long failed;
         long lastRequeueEntry;
+        final RedriveModel redrives = new RedriveModel();
         long secondaryUid;
         long secondaryBodies;
         String deadLetterQueue;
@@ -478,6 +479,15 @@ final class ReferenceModel {
             return move(queue, move);
         } else if (command instanceof Redrive redrive) {
             return redrive(queue, redrive);
+        } else if (command instanceof StartRedrive start) {
+            return queue == null ? new Result.Refused(Refusal.NO_SUCH_QUEUE) : queue.redrives.start(start, this);
+        } else if (command instanceof CancelRedrive cancel) {
+            return queue == null ? new Result.Redrives(List.of()) : queue.redrives.cancel(cancel.id());
+        } else if (command instanceof RedriveStep step) {
+            if (queue != null && queue.uid == step.basis().queueUid()) {
+                queue.redrives.step(step, this);
+            }
+            return new Result.Done();
         }
         boolean creates = command instanceof Command.Send
                 || command instanceof Command.SendAll
@@ -667,7 +677,8 @@ final class ReferenceModel {
             }
             List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
             then.add(message);
-            if (exceedsCapacity(target, then) && bug != InjectedBug.MOVE_IGNORES_CAPACITY) {
+            if ((exceedsCapacity(target, then) && bug != InjectedBug.MOVE_IGNORES_CAPACITY)
+                    || queue.redrives.awaits(message.id)) {
                 break;
             }
             add(

@@ -48,9 +48,13 @@ class StateModelTest {
 
     private static final int JOBS_SEEDS = Integer.getInteger("seeds.jobs", 6 + SEEDS / 4);
 
+    /** Negative seeds are like those with jobs, and also run redrives. */
     private static long[] allSeeds(int withJobs) {
         long first = FIRST_JOBS_SEED + Long.getLong("simulation.seed", 0);
-        return LongStream.concat(LongStream.range(0, SEEDS), LongStream.range(first, first + withJobs))
+        return LongStream.concat(
+                        LongStream.range(0, SEEDS),
+                        LongStream.range(first, first + withJobs)
+                                .flatMap(seed -> seed % 2 == 0 ? LongStream.of(seed, -seed) : LongStream.of(seed)))
                 .toArray();
     }
 
@@ -179,6 +183,10 @@ class StateModelTest {
         private long pauses;
 
         private final boolean jobs;
+        private final boolean redrives;
+
+        /** The steps of redrives that a leader has prepared. */
+        private final List<Command> steps = new ArrayList<>();
 
         /** The moves that a leader has prepared, which may be proposed much later. */
         private final List<Command> moves = new ArrayList<>();
@@ -198,7 +206,8 @@ class StateModelTest {
             restored = new QueueState(MAX_QUEUES, rules);
             model = new ReferenceModel(
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
-            jobs = seed >= FIRST_JOBS_SEED;
+            redrives = seed < 0;
+            jobs = redrives || seed >= FIRST_JOBS_SEED;
             random = new Random(seed);
             idles = seed % 2 == 1;
         }
@@ -447,7 +456,8 @@ class StateModelTest {
                                     .count(),
                             tokens),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
-                    queue.metadata);
+                    queue.metadata,
+                    queue.redrives.progress());
         }
 
         @Override
@@ -508,7 +518,9 @@ class StateModelTest {
 
         private Command plainCommand() {
             String queue = anyQueue();
-            if (jobs && random.nextBoolean()) {
+            if (redrives && random.nextInt(4) == 0) {
+                return redriveCommand(queue);
+            } else if (jobs && random.nextBoolean()) {
                 return jobCommand(queue);
             }
             return switch (random.nextInt(50)) {
@@ -703,6 +715,41 @@ class StateModelTest {
                     index % 7 < 3,
                     target.equals(queue) ? "missing" : target,
                     messages);
+        }
+
+        private Command redriveCommand(String queue) {
+            RedrivePage page = state.findRedrivePage(index, time(), 1 + random.nextInt(4));
+            if (page != null) {
+                steps.add(page.prepare((bodyQueue, body) -> bodies.get(List.of(bodyQueue, body))));
+            }
+            if (page != null && random.nextInt(3) > 0) {
+                return steps.get(Math.max(0, steps.size() - 1 - random.nextInt(5) / 3));
+            }
+            return random.nextInt(5) == 0 ? new CancelRedrive(queue, 1 + random.nextInt(8)) : startRedrive(queue);
+        }
+
+        private Command startRedrive(String queue) {
+            ReplicatedQueueStats stats = state.stats(queue);
+            String holder = stats == null ? null : stats.settings().deadLetterQueue();
+            String target = random.nextBoolean() ? queue : anyQueue();
+            int rate = random.nextInt(2) * 20;
+            if (!target.equals(queue) && (target.equals(holder) || random.nextBoolean())) {
+                return new StartRedrive(
+                        queue, false, queue, random.nextInt(3) == 0, List.of(target), List.of(), null, rate, time());
+            }
+            List<Long> ids = random.nextInt(4) > 0
+                    ? List.of()
+                    : random.longs(5, 1, 30).boxed().toList();
+            return new StartRedrive(
+                    queue,
+                    holder == null || ids.isEmpty(),
+                    holder,
+                    target.equals(queue),
+                    List.of(target),
+                    ids,
+                    null,
+                    rate,
+                    time());
         }
 
         /** Prepares a move as the leader does, and returns it or one of those before. */

@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
 import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +53,9 @@ final class StateScript implements Changes {
     /** The move that the leader has prepared. */
     private Command preparedMove;
 
+    /** The step of a redrive that the leader has prepared. */
+    private RedriveStep preparedStep;
+
     /** Executes one line of the script and returns its result. */
     String execute(String line) {
         state = QueueState.restore(state.snapshot());
@@ -92,6 +96,9 @@ final class StateScript implements Changes {
             case "headers" -> headers(arguments.get(0));
             case "metadata" -> metadata(state.stats(arguments.get(0)));
             case "available" -> String.valueOf(state.stats(arguments.get(0)).available(true));
+            case "examine" -> prepareStep(arguments.isEmpty() ? 100 : Integer.parseInt(arguments.get(0)));
+            case "redrives" ->
+                text(new Result.Redrives(state.stats(arguments.get(0)).redrives()));
             case "prepare" -> prepareMove();
             case "at" -> {
                 timeOffset = new BigDecimal(arguments.get(0)).movePointRight(3).longValueExact() - 1_000 * (index + 1);
@@ -231,6 +238,9 @@ final class StateScript implements Changes {
             case "edit" ->
                 new DeliveryCommand.RequeueEdited(
                         queue, Long.parseLong(words[2]), sending(words[3]).message());
+            case "start" -> startRedrive(words);
+            case "step" -> preparedStep;
+            case "stop" -> new CancelRedrive(queue, Long.parseLong(words[2]));
             case "redrive" -> redrive(words, false);
             case "redrivedead" -> redrive(words, true);
             case "ready" -> new DeliveryCommand.MakeReady(queue, Long.parseLong(words[2]));
@@ -287,6 +297,39 @@ final class StateScript implements Changes {
                     id, uid(queue), id, sending(parts[1]).message()));
         }
         return new Redrive(queue, uid(queue), dead, words[2], messages);
+    }
+
+    private Command startRedrive(String[] words) {
+        Map<String, String> options = new TreeMap<>();
+        Arrays.stream(words)
+                .skip(2)
+                .map(word -> word.split("="))
+                .forEach(parts -> options.put(parts[0], parts[parts.length - 1]));
+        return new StartRedrive(
+                words[1],
+                options.containsKey("own"),
+                options.get("in"),
+                !options.containsKey("to"),
+                List.of(options.getOrDefault("to", options.getOrDefault("origins", words[1]))
+                        .split(",")),
+                Stream.ofNullable(options.get("ids"))
+                        .flatMap(ids -> Stream.of(ids.split(",")))
+                        .map(Long::valueOf)
+                        .toList(),
+                options.containsKey("error")
+                        ? ErrorPattern.of(options.get("error")).id()
+                        : null,
+                Integer.parseInt(options.getOrDefault("rate", "0")),
+                senderTime());
+    }
+
+    private String prepareStep(int limit) {
+        RedrivePage page = state.findRedrivePage(0, 1_000 * (index + 1) + timeOffset, limit);
+        if (page == null) {
+            return "nothing due";
+        }
+        preparedStep = page.prepare((bodyQueue, body) -> bodies.get(bodyName(bodyQueue, body)));
+        return orNone(preparedStep.selected().stream().map(message -> String.valueOf(message.id())));
     }
 
     private Command receive(String queue, int max, long seconds) {
@@ -447,6 +490,16 @@ final class StateScript implements Changes {
         } else if (result instanceof Result.Cancelled cancelled) {
             return (cancelled.id() == 0 ? "nothing waits" : "cancelled " + cancelled.id())
                     + leasedNote(cancelled.leasedId());
+        } else if (result instanceof Result.Redrives all) {
+            return orNone(all.redrives().stream()
+                    .map(task -> "#%d %s %d/%d moved %d skipped %d"
+                            .formatted(
+                                    task.id(),
+                                    task.state(),
+                                    task.examined(),
+                                    task.total(),
+                                    task.moved(),
+                                    task.skipped())));
         } else if (result instanceof Result.Done) {
             return "done";
         } else if (result instanceof Result.PutBack back) {

@@ -82,7 +82,8 @@ class DeadLetterMonitorTest {
                 0,
                 new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0),
                 ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE);
+                QueueMetadata.NONE,
+                List.of());
     }
 
     @Test

@@ -77,7 +77,8 @@ class FullQueueMonitorTest {
                 rejected,
                 ReplicatedQueueStats.Deliveries.NONE,
                 new ReplicatedQueueStats.Settings(settings, null),
-                QueueMetadata.NONE);
+                QueueMetadata.NONE,
+                List.of());
     }
 
     @Test

@@ -108,10 +108,11 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void aLostResponseRequeuesNothingTwice() {
-        injectFaults(containing("dead-letters:requeue"), ProxiedNodeFixture::dropResponse);
+        injectFaults(containing("redrives?"), ProxiedNodeFixture::dropResponse);
 
-        run("requeue", name, "--moved");
-        run("requeue", name, "--moved");
+        assertThat(run("requeue", name, "--moved").out()).contains("\"requeued\":3");
+
+        assertThat(queue.deadLetters().redrives()).hasSize(1);
 
         assertThat(stored()).containsExactly("a1", "b", "a2");
     }
@@ -120,7 +121,12 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     void aFullQueueLosesNothing() {
         queue.configure(settings -> settings.maxMessages(2));
 
-        assertThat(run("requeue", name, "--moved").err()).contains("is full");
+        assertThat(run("redrive", name, "--detach").code()).isZero();
+        await().atMost(WAIT)
+                .untilAsserted(() -> assertThat(
+                                run("redrive", name, "--list", "--json=false").out())
+                        .contains("waiting", "is full"));
+        assertThat(run("redrive", name, "--cancel=1").out()).contains("\"cancelled\"", "\"redriven\":2");
 
         assertThat(stored()).containsExactly("a1", "b");
         assertThat(parked()).containsExactly("foreign", "a2");
@@ -175,6 +181,41 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
                 .startsWith("a1", "b", "a2")
                 .endsWith(large.toArray(String[]::new))
                 .hasSize(6);
+    }
+
+    @Test
+    void oneErrorIsRedrivenToAnotherQueue() throws IOException {
+        assertThat(run("redrive", name, "--moved=false").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(run("redrive", name, "--error=" + mostFrequentError(), "--to=" + other.name(), "--rate=100/s")
+                        .out())
+                .contains("\"completed\"", "\"rate\":100", "\"redriven\":2");
+
+        assertThat(other.browse(9)).extracting(Message::payload).containsExactly("a1", "a2");
+        assertThat(parked()).containsExactly("foreign", "b");
+    }
+
+    @Test
+    void anImpossibleRedriveIsExplained() {
+        Map.of(
+                        "--to=missing",
+                        "there is no queue missing",
+                        "--to=" + parked.name(),
+                        "where the messages are",
+                        "--error=HTTP 503",
+                        "queue errors",
+                        "--rate=fast",
+                        "rate",
+                        "--ids=1,x",
+                        "ids",
+                        "--cancel=7",
+                        "no running or recent redrive 7")
+                .forEach((option, reason) -> {
+                    CommandRun run = run("redrive", name, option);
+                    assertThat(run.code()).isNotZero();
+                    assertThat(run.err()).contains(reason);
+                });
+        assertThat(run("redrive", name, "--list").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(run("redrive", "missing").code()).isEqualTo(CommandFailure.NOT_FOUND);
     }
 
     @AfterEach

@@ -213,8 +213,7 @@ class SameAccessEverywhereTest {
             assertThat(isServed(request(path + route + "moved=true", TOKENS.get("reader"))))
                     .isTrue();
         }
-        for (String route :
-                List.of("/dead-letters:requeue?all=true&", "/dead-letters:delete?all=true&", "/dead/1/requeue?")) {
+        for (String route : List.of("/redrives?all=true&", "/dead-letters:delete?all=true&", "/dead/1/requeue?")) {
             var body = HttpRequest.BodyPublishers.ofString(route.startsWith("/dead/") ? "edited" : "");
             assertThat(isServed(request(path + route + "moved=true", TOKENS.get("shop"))
                             .POST(body)))

@@ -6,7 +6,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.monitoring.ErrorGroups;
-import io.raftqueue.internal.http.monitoring.ErrorPattern;
+import io.raftqueue.internal.text.ErrorPattern;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;

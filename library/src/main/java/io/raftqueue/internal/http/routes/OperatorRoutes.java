@@ -68,7 +68,8 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
             long id,
             RaftQueue<EncodedMessage> source,
             EncodedMessage edited) {
-        return BulkOperations.of(node).redrive(holder, moved.among(List.of(id), holder), source, edited) == 1;
+        return moved.view(holder.find(id)) != null
+                && BulkOperations.of(node).returnEdited(source, moved.holder(), id, edited);
     }
 
     private CompletableFuture<Response> release(Call call) {

@@ -56,6 +56,7 @@ import java.util.stream.Collectors;
 record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
     static final Pattern CONTENT_TYPE = Pattern.compile("[\\x21-\\x7e][\\x20-\\x7e]{0,254}");
     private static final int MAX_MESSAGES = 100;
+    private static final String EXTEND_WAITING = "extendWaiting";
 
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
@@ -69,6 +70,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         new DeliveryRoutes(node, this).addTo(routes);
         new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);
         new OperatorRoutes(node, this).addTo(routes);
+        new RedriveRoutes(node, this).addTo(routes);
     }
 
     static String name(Call call) {
@@ -294,7 +296,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
     }
 
     private CompletableFuture<Response> configure(Call call) {
-        Duration timeout = TimeParameters.timeout(call);
+        Duration timeout = TimeParameters.timeout(call, EXTEND_WAITING);
         Unsupported.rejectConditions(call);
         String name = name(call);
         SettingsJson.Update update;
@@ -309,7 +311,13 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         boolean exists = node.queueStats(name) != null;
         RawQueues raw = NodeInternals.of(node).rawQueues();
         CompletableFuture<Void> done;
-        if (update.hasOnlySettings()) {
+        if (call.uri().flag(EXTEND_WAITING)) {
+            if (!update.hasOnlySettings() || !update.settings().containsKey("timeToLive")) {
+                throw Problem.MALFORMED.reject(
+                        "nothing was changed: extending waiting messages needs a longer timeToLive among the settings, and neither fifo nor labels");
+            }
+            done = NodeSettings.of(node).changeSettingsAndExtend(name, update.settings(), timeout);
+        } else if (update.hasOnlySettings()) {
             done = NodeSettings.of(node).changeSettings(name, update.settings(), timeout);
         } else if (raw == null) {
             throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");

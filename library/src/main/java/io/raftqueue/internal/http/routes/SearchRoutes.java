@@ -7,7 +7,6 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -165,27 +164,19 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
         Duration timeout = TimeParameters.timeout(
                 call, "ids", "error", "all", MovedDeadLetters.PARAMETER, MessageScan.CURSOR, MessageScan.SCAN);
         Unsupported.rejectBody(call);
-        MessageFilter filter = MessageFilter.of(call.uri());
-        String listed = call.uri().parameter("ids");
-        if (Stream.of(listed != null, filter.error() != null, call.uri().flag("all"))
-                        .filter(given -> given)
-                        .count()
-                != 1) {
-            throw Problem.MALFORMED.reject(
-                    "specify the dead letters: either ?all=true, ?ids=12,17, or ?error= with an id from "
-                            + "GET /queues/NAME/errors");
+        if (requeue && call.uri().flag(MovedDeadLetters.PARAMETER)) {
+            throw Problem.MALFORMED.reject("this route requeues in place: POST /queues/" + QueueRoutes.name(call)
+                    + "/redrives takes the same selection, and moves dead letters back from a dead-letter queue");
         }
+        MessageFilter filter = MessageFilter.of(call.uri());
+        List<Long> listed = selectedIds(call);
         MovedDeadLetters moved = MovedDeadLetters.requested(call, node, Operation.MANAGE);
         RaftQueue<EncodedMessage> queue = holder(call, moved, timeout);
         String verb = requeue ? "requeued" : "deleted";
         ToLongBiFunction<RaftQueue<?>, List<Long>> action = action(requeue, moved);
-        if (listed != null) {
-            List<Long> ids = Stream.of(listed.split(",", -1))
-                    .map(id -> Uri.id("an element of ids", id))
-                    .distinct()
-                    .toList();
+        if (!listed.isEmpty()) {
             return queues.runBlocking(queue, timeout, timed -> {
-                long changed = action.applyAsLong(timed, moved == null ? ids : moved.among(ids, timed));
+                long changed = action.applyAsLong(timed, moved == null ? listed : moved.among(listed, timed));
                 if (changed == 0 && node.queueStats(queue.name()) == null) {
                     throw QueueRoutes.noSuchQueue(queue.name());
                 }
@@ -209,13 +200,34 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                                         scan, json -> json.writeNumberField(verb, action.applyAsLong(timed, ids))))));
     }
 
+    /** Checks that the request selects dead letters in exactly one way, and returns its ids, if any. */
+    static List<Long> selectedIds(Call call) {
+        String listed = call.uri().parameter("ids");
+        if (Stream.of(
+                                listed != null,
+                                call.uri().parameter("error") != null,
+                                call.uri().flag("all"))
+                        .filter(given -> given)
+                        .count()
+                != 1) {
+            throw Problem.MALFORMED.reject(
+                    "specify the dead letters: either ?all=true, ?ids=12,17, or ?error= with an id from "
+                            + "GET /queues/NAME/errors");
+        }
+        return listed == null
+                ? List.of()
+                : Stream.of(listed.split(",", -1))
+                        .map(id -> Uri.id("an element of ids", id))
+                        .distinct()
+                        .toList();
+    }
+
     private ToLongBiFunction<RaftQueue<?>, List<Long>> action(boolean requeue, @Nullable MovedDeadLetters moved) {
         BulkOperations bulk = BulkOperations.of(node);
         if (moved == null) {
             return requeue ? bulk::requeueDeadLetters : bulk::deleteDeadLetters;
         }
-        RaftQueue<EncodedMessage> source = node.queue(moved.source(), PayloadCodec.raw());
-        return requeue ? (holder, ids) -> bulk.redrive(holder, ids, source, null) : bulk::deleteMessages;
+        return bulk::deleteMessages;
     }
 
     private static String withProgress(MessageScan scan, JsonText.Fields result) {

@@ -29,9 +29,9 @@ enum Action {
     DELETE_QUEUE("DeleteQueue", Operation.MANAGE),
     ADD_PERMISSION("AddPermission", null),
     REMOVE_PERMISSION("RemovePermission", null),
-    START_MESSAGE_MOVE_TASK("StartMessageMoveTask", null),
-    CANCEL_MESSAGE_MOVE_TASK("CancelMessageMoveTask", null),
-    LIST_MESSAGE_MOVE_TASKS("ListMessageMoveTasks", null),
+    START_MESSAGE_MOVE_TASK("StartMessageMoveTask", Operation.MANAGE),
+    CANCEL_MESSAGE_MOVE_TASK("CancelMessageMoveTask", Operation.MANAGE),
+    LIST_MESSAGE_MOVE_TASKS("ListMessageMoveTasks", Operation.BROWSE),
 
     /** An action of STS. */
     GET_CALLER_IDENTITY("GetCallerIdentity", null);

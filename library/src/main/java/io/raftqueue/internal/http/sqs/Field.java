@@ -36,6 +36,15 @@ enum Field {
     ACCOUNT("Account"),
     ARN("Arn"),
     USER_ID("UserId"),
+    SOURCE_ARN("SourceArn"),
+    DESTINATION_ARN("DestinationArn"),
+    TASK_HANDLE("TaskHandle"),
+    STATUS("Status"),
+    FAILURE_REASON("FailureReason"),
+    STARTED_TIMESTAMP("StartedTimestamp"),
+    MAX_NUMBER_OF_MESSAGES_PER_SECOND("MaxNumberOfMessagesPerSecond"),
+    APPROXIMATE_NUMBER_OF_MESSAGES_MOVED("ApproximateNumberOfMessagesMoved"),
+    APPROXIMATE_NUMBER_OF_MESSAGES_TO_MOVE("ApproximateNumberOfMessagesToMove"),
     ATTRIBUTE_NAMES("AttributeNames", Shape.TEXT_LIST, "AttributeName"),
     MESSAGE_ATTRIBUTE_NAMES("MessageAttributeNames", Shape.TEXT_LIST, "MessageAttributeName"),
     MESSAGE_SYSTEM_ATTRIBUTE_NAMES("MessageSystemAttributeNames", Shape.TEXT_LIST, "MessageSystemAttributeName"),
@@ -51,6 +60,7 @@ enum Field {
     ENTRIES("Entries", Shape.STRUCT_LIST, "RequestEntry"),
     SUCCESSFUL("Successful", Shape.STRUCT_LIST, "ResultEntry"),
     FAILED("Failed", Shape.STRUCT_LIST, "BatchResultErrorEntry"),
+    RESULTS("Results", Shape.STRUCT_LIST, "ListMessageMoveTasksResultEntry"),
     MESSAGES("Messages", Shape.STRUCT_LIST, "Message");
 
     /** The type of a field's value. Numbers and Base64 are text. */

@@ -19,6 +19,7 @@ enum SqsError {
     INVALID_ATTRIBUTE_NAME(400, "InvalidAttributeName"),
     INVALID_ATTRIBUTE_VALUE(400, "InvalidAttributeValue"),
     RECEIPT_HANDLE_IS_INVALID(404, "ReceiptHandleIsInvalid"),
+    RESOURCE_NOT_FOUND(404, "ResourceNotFoundException"),
     MISSING_AUTHENTICATION_TOKEN(403, "MissingAuthenticationToken"),
     INVALID_CLIENT_TOKEN_ID(403, "InvalidClientTokenId"),
     SIGNATURE_DOES_NOT_MATCH(403, "SignatureDoesNotMatch"),

@@ -168,8 +168,9 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
             case GET_CALLER_IDENTITY -> CallerIdentityAction.get(request);
             case ADD_PERMISSION, REMOVE_PERMISSION ->
                 throw unsupported(request, "permissions are granted in the access file, with \"queue token\"");
-            case START_MESSAGE_MOVE_TASK, CANCEL_MESSAGE_MOVE_TASK, LIST_MESSAGE_MOVE_TASKS ->
-                throw unsupported(request, "move the messages with \"queue move FROM TO\"");
+            case START_MESSAGE_MOVE_TASK -> MoveTaskActions.start(request);
+            case LIST_MESSAGE_MOVE_TASKS -> MoveTaskActions.list(request);
+            case CANCEL_MESSAGE_MOVE_TASK -> MoveTaskActions.cancel(request);
         };
     }
 

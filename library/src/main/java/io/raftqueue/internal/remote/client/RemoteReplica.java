@@ -15,6 +15,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.RedriveProgress;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Selection;
@@ -432,6 +433,15 @@ public final class RemoteReplica implements ClientBackend {
         return oldServer // which has neither names nor priorities
                 ? messages(queue, Set.of(), 0, 0)
                 : list(queue, new ClientRequest.Select(queue, selection));
+    }
+
+    @Override
+    public CompletableFuture<List<RedriveProgress>> redrives(String queue, long deadlineNanos) {
+        return sendReadOnly(new ClientRequest.GetRedrives(queue), deadlineNanos - clock.nanoTime())
+                .thenApply(reply -> {
+                    var found = (Result.Redrives) reply.response().results().get(0);
+                    return Objects.requireNonNull(found).redrives();
+                });
     }
 
     private CompletableFuture<Messages> list(String queue, ClientRequest request) {

@@ -148,6 +148,9 @@ public final class ClientService {
             return select(select, permissions);
         } else if (request instanceof ClientRequest.Read read) {
             return read(read, permissions);
+        } else if (request instanceof ClientRequest.GetRedrives get) {
+            CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
+            return backend.redrives(get.queue(), deadline(backend)).thenApply(responses::redrives);
         }
         return getAllStats(permissions);
     }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
+import io.raftqueue.internal.queue.RedriveProgress;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -81,6 +82,12 @@ final class Responses {
     ProtocolResponse statsAndStatus(Collection<String> queues, Map<Integer, ClientFailure> failures, boolean receives) {
         String status = member.status().toString();
         return build(receives ? backend.secret() : 0, 0, status, queues, List.of(), failures, List.of(), null);
+    }
+
+    ProtocolResponse redrives(List<RedriveProgress> redrives) {
+        List<@Nullable Result> results = new ArrayList<>();
+        results.add(new Result.Redrives(redrives));
+        return build(0, 0, "", List.of(), results, Map.of(), List.of(), null);
     }
 
     ProtocolResponse browsed(Collection<String> queues, List<Body> bodies, QueueBackend.@Nullable Messages messages) {

@@ -172,7 +172,8 @@ public final class SqsFuzzTargets {
                 0,
                 ReplicatedQueueStats.Deliveries.NONE,
                 ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE);
+                QueueMetadata.NONE,
+                List.of());
     }
 
     /** A message that was accepted comes back with the same checksums, and with the same text in both formats. */

@@ -329,8 +329,6 @@ class SqsSdkTest {
         Map.of("Policy", "{}", "KmsMasterKeyId", "k", "SqsManagedSseEnabled", "true")
                 .forEach((attribute, value) -> assertThatThrownBy(() -> set(url, attribute, value))
                         .hasMessageContaining(attribute + " is not supported"));
-        assertThatThrownBy(() -> sqs.startMessageMoveTask(r -> r.sourceArn("arn")))
-                .hasMessageContaining("queue move");
         assertFails(
                 "AWS.SimpleQueueService.UnsupportedOperation",
                 () -> sqs.removePermission(r -> r.queueUrl(url).label("l")));

@@ -31,7 +31,8 @@ class QueueStatsTableTest {
                 0,
                 ReplicatedQueueStats.Deliveries.NONE,
                 ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE);
+                QueueMetadata.NONE,
+                List.of());
     }
 
     @Test

@@ -137,6 +137,11 @@ public final class QueueCommands {
                 description = "Settings to change. Omit to show the current settings.")
         private List<String> changes = List.of();
 
+        @Option(
+                names = "--extend-waiting",
+                description = "Apply a longer timeToLive to the waiting messages too, except those with their own.")
+        private boolean extendWaiting;
+
         @Mixin
         private final ServerOptions server = new ServerOptions();
 
@@ -158,9 +163,9 @@ public final class QueueCommands {
                 }
             }
             ClusterClient client = server.connect();
-            if (!json.isEmpty()) {
+            if (!json.isEmpty() || extendWaiting) {
                 var unused = client.skipUnresponsive()
-                        .put(ClusterClient.queue(queue))
+                        .put(ClusterClient.queue(queue) + (extendWaiting ? "?extendWaiting=true" : ""))
                         .body(json.toString())
                         .json();
             }

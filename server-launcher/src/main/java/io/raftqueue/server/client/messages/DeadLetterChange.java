@@ -21,7 +21,13 @@ public record DeadLetterChange(ServerOptions server, Confirmation question, Stri
         String error = String.valueOf(delete != null ? delete : requeue);
         String query = "error=" + ClusterClient.encoded(error);
         String holder = MovedOption.changeableHolder(server.connect(), queue, server.output());
-        return holder == null
+        if (requeue != null && Redrives.connect(server, queue).areSupported()) {
+            return redrive(List.of(holder == null ? query + "&moved=false" : query));
+        } else if (requeue != null && holder != null) {
+            server.output()
+                    .note("the dead-letter queue of " + queue + " is left out until all nodes run release 0.4.0");
+        }
+        return holder == null || requeue != null
                 ? run(delete != null, "the dead letters with error " + error, List.of(query))
                 : run(
                         delete != null,
@@ -31,26 +37,37 @@ public record DeadLetterChange(ServerOptions server, Confirmation question, Stri
 
     /** Requeues one or all of the dead letters in the dead-letter queue. Returns the exit code. */
     public int requeueMoved(@Nullable Long id) throws InterruptedException {
-        return run(false, "", List.of((id == null ? "all=true" : "ids=" + id) + "&" + MovedOption.PARAMETER));
+        return redrive(List.of((id == null ? "all=true" : "ids=" + id) + "&" + MovedOption.PARAMETER));
     }
 
     /** Returns the exit code. */
     int byIds(List<Long> requeue, List<Long> delete, boolean moved) throws InterruptedException {
         checkExclusive(!requeue.isEmpty(), !delete.isEmpty());
-        List<Long> ids = delete.isEmpty() ? requeue : delete;
+        List<Long> ids = (delete.isEmpty() ? requeue : delete).stream().sorted().toList();
         var queries = new ArrayList<String>();
         for (int from = 0; from < ids.size(); from += IDS_PER_REQUEST) {
             queries.add(ids.subList(from, Math.min(ids.size(), from + IDS_PER_REQUEST)).stream()
                     .map(String::valueOf)
                     .collect(Collectors.joining(",", "ids=", moved ? "&" + MovedOption.PARAMETER : "")));
         }
-        return run(!delete.isEmpty(), ids.size() + " dead letters", queries);
+        return moved && delete.isEmpty()
+                ? redrive(queries)
+                : run(!delete.isEmpty(), ids.size() + " dead letters", queries);
     }
 
     private static void checkExclusive(boolean requeue, boolean delete) {
         if (requeue && delete) {
             throw CommandFailure.usage("specify either --requeue or --delete");
         }
+    }
+
+    private int redrive(List<String> queries) throws InterruptedException {
+        Redrives redrives = Redrives.connect(server, queue);
+        long count = 0;
+        for (String query : queries) {
+            count += redrives.follow(redrives.start(query)).path("redriven").asLong();
+        }
+        return report("requeued", count);
     }
 
     private int run(boolean delete, String selection, List<String> queries) throws InterruptedException {
@@ -76,6 +93,10 @@ public record DeadLetterChange(ServerOptions server, Confirmation question, Stri
                 scan.clearProgress();
             }
         }
+        return report(verb, count);
+    }
+
+    private int report(String verb, long count) {
         Output out = server.output();
         out.printResult(out.isJson() ? "{\"" + verb + "\":" + count + "}" : count + " dead letters " + verb);
         return count == 0 ? CommandFailure.NOT_FOUND : 0;

@@ -83,10 +83,16 @@ final class Scan {
 
     /** Returns the response, or throws. An older node's 404 must not pass for "nothing matches". */
     static NodeClient.Response successful(ClusterClient.Request request) throws InterruptedException {
+        return successful(request, "0.3.0");
+    }
+
+    /** @param release the first that has the route */
+    static NodeClient.Response successful(ClusterClient.Request request, String release) throws InterruptedException {
         NodeClient.Response response = request.execute();
         if (response.status() == 405
                 || (response.status() == 404 && response.body().contains("nothing is served"))) {
-            throw CommandFailure.runtime("the node does not support this command: it requires release 0.3.0 or later");
+            throw CommandFailure.runtime(
+                    "the node does not support this command: it requires release " + release + " or later");
         }
         if (!response.isSuccess()) {
             throw request.toFailure(response);

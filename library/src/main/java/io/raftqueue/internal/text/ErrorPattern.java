@@ -1,6 +1,5 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.text;
 
-import io.raftqueue.internal.text.ErrorText;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.regex.Pattern;

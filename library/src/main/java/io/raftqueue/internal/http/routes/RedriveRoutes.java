@@ -1,0 +1,116 @@
+package io.raftqueue.internal.http.routes;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.JsonText;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.text.RedriveLimits;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+
+/** The routes that start, list and cancel redrives. */
+record RedriveRoutes(RaftNode node, QueueRoutes queues) {
+    void addTo(RestRoutes routes) {
+        routes.numbered("POST", "/queues/{}/redrives", Permission.onQueueInPath(Operation.MANAGE), this::start);
+        routes.read("/queues/{}/redrives", Permission.onQueueInPath(Operation.BROWSE), this::list);
+        routes.on("POST", "/queues/{}/redrives/{}/cancel", Permission.onQueueInPath(Operation.MANAGE), this::cancel);
+    }
+
+    private CompletableFuture<Response> start(Call call) {
+        Duration timeout =
+                TimeParameters.timeout(call, "all", "ids", "error", MovedDeadLetters.PARAMETER, "to", "rate");
+        Unsupported.rejectBody(call);
+        Unsupported.rejectConditions(call);
+        Unsupported.rejectIdempotencyKey(call);
+        RedriveOptions options = options(call);
+        return queues.runBlocking(
+                queues.queue(call, timeout),
+                timeout,
+                queue -> respond(202, BulkOperations.of(node).startRedrive(queue, options, other -> {
+                    Operation.MANAGE.authorize(call.principal()::check, queue.name(), other);
+                    checkExists(queue.name());
+                })));
+    }
+
+    private static RedriveOptions options(Call call) {
+        Uri uri = call.uri();
+        List<Long> ids = SearchRoutes.selectedIds(call);
+        String error = uri.parameter("error");
+        RedriveOptions options = error != null
+                ? RedriveOptions.byError(error)
+                : ids.isEmpty() ? RedriveOptions.all() : RedriveOptions.byIds(ids);
+        if (uri.parameter(MovedDeadLetters.PARAMETER) != null) {
+            options = options.moved(uri.flag(MovedDeadLetters.PARAMETER));
+        }
+        String target = uri.parameter("to");
+        return (target == null ? options : options.to(target)).rate(uri.number("rate", 0, RedriveLimits.MAX_RATE, 0));
+    }
+
+    private CompletableFuture<Response> list(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
+            List<RedriveStatus> redrives = queue.deadLetters().redrives();
+            checkExists(queue.name());
+            String body = JsonText.object(json -> {
+                json.writeBooleanField("supported", BulkOperations.of(node).canRedrive());
+                JsonText.writeObjects(json, "redrives", redrives, RedriveRoutes::write);
+            });
+            return Response.json(200, body).with("Cache-Control", "no-store");
+        });
+    }
+
+    private CompletableFuture<Response> cancel(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        Unsupported.rejectBody(call);
+        Unsupported.rejectConditions(call);
+        long id = Uri.id("id", call.uri().path().get(3));
+        return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
+            RedriveStatus status = queue.deadLetters().cancelRedrive(id);
+            if (status == null) {
+                throw Problem.NOT_FOUND.reject("queue " + queue.name() + " has no running or recent redrive " + id);
+            }
+            return respond(200, status);
+        });
+    }
+
+    private void checkExists(String queue) {
+        if (node.queueStats(queue) == null) {
+            throw QueueRoutes.noSuchQueue(queue);
+        }
+    }
+
+    private static Response respond(int code, RedriveStatus status) {
+        return Response.json(code, JsonText.object(json -> write(json, status)));
+    }
+
+    private static void write(JsonGenerator json, RedriveStatus status) throws IOException {
+        json.writeStringField("id", Long.toString(status.id()));
+        json.writeStringField("state", status.state().name().toLowerCase(Locale.ROOT));
+        if (status.reason() != null) {
+            json.writeStringField("reason", status.reason());
+        }
+        if (status.error() != null) {
+            json.writeStringField("error", status.error());
+        }
+        if (status.target() != null) {
+            json.writeStringField("to", status.target());
+        }
+        json.writeNumberField("rate", status.rate());
+        json.writeStringField("startedAt", status.startedAt().toString());
+        json.writeNumberField("total", status.total());
+        json.writeNumberField("examined", status.examined());
+        json.writeNumberField("redriven", status.redriven());
+        json.writeNumberField("skipped", status.skipped());
+    }
+}

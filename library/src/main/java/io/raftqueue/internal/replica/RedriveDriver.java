@@ -1,0 +1,69 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.RedrivePage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the leader advance the running redrives in turn, one step at a time. All progress is replicated, so the next leader
+ * needs nothing from this one. Owned by the Raft thread.
+ */
+final class RedriveDriver {
+    private static final int PAGE_SIZE = 1_000;
+
+    /** A pause in proportion to each step leaves most of the cluster's time to producers and consumers. */
+    private static final int PAUSE_FACTOR = 3;
+
+    private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** A step that took longer was waiting, as for a snapshot, rather than working. */
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final ReplicaCore core;
+    private final OwnCommand step;
+    private boolean stepping;
+
+    /** When the current step or pause began. */
+    private long since;
+
+    private long pauseNanos;
+    private long turn;
+
+    RedriveDriver(ReplicaCore core) {
+        this.core = core;
+        this.step = new OwnCommand(core);
+    }
+
+    /** Called on a leader that is ready. */
+    void tick(long now) {
+        if (!step.isDone()) {
+            return;
+        }
+        if (stepping) {
+            stepping = false;
+            pauseNanos = Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - since)));
+            since = now;
+        } else if (pauseNanos == 0 || now - since >= pauseNanos) {
+            pauseNanos = MIN_PAUSE_NANOS;
+            since = now;
+            RedrivePage page = core.state().findRedrivePage(turn++, core.wallClock.millis(), PAGE_SIZE);
+            if (page != null && hasCapacityFor(page)) {
+                stepping = true;
+                step.prepareAndSubmit(() -> page.prepare(this::read));
+            }
+        }
+    }
+
+    private boolean hasCapacityFor(RedrivePage page) {
+        return page.isInPlace()
+                || (!core.disk.stats().belowWatermark()
+                        && page.growingTargets().stream().noneMatch(core.heap::refusesSends));
+    }
+
+    private @Nullable MessageBody read(long bodyQueue, long body) {
+        byte[] bytes = core.log.body(bodyQueue, body);
+        return bytes == null ? null : MessageCodec.decode(bytes);
+    }
+}

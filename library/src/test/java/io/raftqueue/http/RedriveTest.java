@@ -1,0 +1,110 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Redrives through the Java API, of a member and of a client. */
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
+class RedriveTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+
+    private static RaftNode node;
+    private static HttpAdapter http;
+    private static RaftQueueClient client;
+
+    private final RaftQueue<String> orders;
+    private final RaftQueue<String> parked;
+    private final RaftQueue<String> other;
+
+    RedriveTest(boolean remote) {
+        QueueProvider provider = remote ? client : node;
+        String name = "q" + UUID.randomUUID();
+        orders = provider.queue(name, PayloadCodec.string());
+        parked = provider.queue(name + "-dead", PayloadCodec.string());
+        other = provider.queue(name + "-other", PayloadCodec.string());
+        List.of(orders, parked, other).forEach(queue -> queue.configure(settings -> settings));
+    }
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        node.awaitReady(WAIT);
+        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
+        client = RaftQueueClient.builder().to("http://" + http.address()).open();
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        http.close();
+        node.close();
+    }
+
+    private void fail(String payload, SendOptions options) {
+        orders.send(payload, options);
+        orders.leaseAsync(WAIT).join().reject("no customer 7");
+    }
+
+    private RedriveStatus awaitLatest(RedriveStatus.State state) {
+        return await().atMost(WAIT)
+                .until(() -> orders.deadLetters().redrives().get(0), status -> status.state() == state);
+    }
+
+    @Test
+    void aMovedMessageIsNoDuplicateAndReplacesNone() {
+        orders.configure(settings -> settings.deadLetterQueue(parked.name()));
+        fail("named", SendOptions.none().name("n").key("k").header("h", "v"));
+        fail("urgent", SendOptions.none().priority(5));
+        await().atMost(WAIT).until(() -> parked.size() == 2);
+        long newer = orders.send("newer", SendOptions.none().name("n"));
+
+        orders.deadLetters().redrive(RedriveOptions.byError(RedriveOptions.errorId("no customer 99")));
+
+        assertThat(awaitLatest(RedriveStatus.State.COMPLETED).redriven()).isEqualTo(2);
+        assertThat(orders.browse(9)).extracting(Message::payload).containsExactly("urgent", "newer", "named");
+        assertThat(orders.find("n").message().id()).isEqualTo(newer);
+        assertThat(orders.find(newer + 1).message().headers()).isEqualTo(Map.of("h", "v"));
+        assertThat(parked.size()).isZero();
+    }
+
+    @Test
+    void redrivesThatWaitForAFullTargetAreLimitedAndMoveEachMessageOnce() {
+        other.configure(settings -> settings.maxMessages(1));
+        List.of("a", "b", "c").forEach(payload -> fail(payload, SendOptions.none()));
+        RedriveOptions all = RedriveOptions.all().to(other.name());
+        IntStream.range(0, 10).forEach(i -> orders.deadLetters().redrive(all.rate(1_000 + i)));
+
+        assertThat(awaitLatest(RedriveStatus.State.WAITING).reason()).contains("is full");
+        assertThatThrownBy(() -> orders.deadLetters().redrive(all)).isInstanceOf(OverloadedException.class);
+        assertThat(orders.deadLetters().cancelRedrive(1).state()).isEqualTo(RedriveStatus.State.CANCELLED);
+        assertThat(orders.deadLetters().cancelRedrive(11)).isNull();
+        other.configure(settings -> settings.maxMessages(9));
+
+        await().atMost(WAIT)
+                .until(() -> orders.deadLetters().redrives().stream().allMatch(RedriveStatus::hasEnded));
+        assertThat(other.browse(9)).extracting(Message::payload).containsExactly("a", "b", "c");
+    }
+}
