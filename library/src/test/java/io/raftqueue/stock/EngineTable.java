@@ -1,6 +1,7 @@
 package io.raftqueue.stock;
 
 import io.raftqueue.internal.consensus.ConsensusProofs;
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import io.raftqueue.internal.log.LogProofs;
 import io.raftqueue.internal.replica.ReplicaProofs;
 import java.util.ArrayList;
@@ -17,9 +18,17 @@ final class EngineTable {
      * @param id the identifier used in jgroups-raft.md and in comments
      * @param defect a short description
      * @param stock reproduces the defect on jgroups-raft, and fails if it does not occur
-     * @param raftQueue the scenarios for RaftQueue, which fail if the defect occurs
      */
-    record Row(String id, String defect, Proof.Schedule stock, List<Proof> raftQueue) {}
+    record Row(String id, String defect, Proof.Schedule stock) {
+
+        /** The scenarios that fail if the defect occurs on that engine. Both have the same log and sessions. */
+        List<Proof> proofs(SimulatedEngine engine) {
+            List<Proof> proofs = new ArrayList<>(ConsensusProofs.of(id, engine));
+            proofs.addAll(LogProofs.of(id));
+            proofs.addAll(ReplicaProofs.of(id));
+            return proofs;
+        }
+    }
 
     private EngineTable() {}
 
@@ -42,6 +51,8 @@ final class EngineTable {
         row(rows, "C7", "a follower never catches up under load", StockReplication::neverCatchesUpUnderLoad);
         row(rows, "C8", "an entry acked by all is not committed", StockReplication::ackedByAllNotCommitted);
         row(rows, "C9", "one frozen follower blocks the cluster", StockReplication::frozenFollowerBlocksTheCluster);
+        row(rows, "C10", "a conflict deletes committed entries", StockReplication::conflictDeletesItsWholeTerm);
+        row(rows, "C11", "an entry that fails to apply is skipped", StockReplication::failedEntryIsSkipped);
         row(rows, "E1", "a vote races with an ack", StockElections::voteRacesWithAck);
         row(rows, "E2", "an old leader installed in a new term", StockElections::anOldLeaderInstalledInANewTerm);
         row(rows, "E3", "votes of other terms count", StockElections::votesOfOtherTermsCount);
@@ -67,6 +78,11 @@ final class EngineTable {
                 "E13",
                 "a node with an empty disk votes under its old id",
                 StockElections::emptyNodeVotesUnderItsOldId);
+        row(
+                rows,
+                "E14",
+                "the log of a voter that left the view is ignored",
+                StockElections::logOfADepartedVoterIsIgnored);
         row(rows, "D1", "fsync is off", StockDisk::fsyncIsOff);
         row(rows, "D2", "I/O errors are only printed", StockDisk::ioErrorsArePrinted);
         row(rows, "D3", "snapshots and votes are not fsynced", StockDisk::snapshotsAndVotesAreNotForced);
@@ -94,9 +110,6 @@ final class EngineTable {
     }
 
     private static void row(List<Row> rows, String id, String defect, Proof.Schedule stock) {
-        List<Proof> raftQueue = new ArrayList<>(ConsensusProofs.of(id));
-        raftQueue.addAll(LogProofs.of(id));
-        raftQueue.addAll(ReplicaProofs.of(id));
-        rows.add(new Row(id, defect, stock, raftQueue));
+        rows.add(new Row(id, defect, stock));
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.stock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs each known defect against jgroups-raft and RaftQueue, and prints the table. jgroups-raft is expected to be red;
+ * Runs each known defect against stock jgroups-raft and both engines, and prints the table. Stock is expected to be red;
  * if it is not, the defect has been fixed and the row can be removed.
  */
 @Tag("stock")
@@ -21,14 +22,15 @@ class EngineTableTest {
 
     @Test
     void jgroupsRaftHasEveryDefectAndRaftQueueHasNone(@TempDir Path directory) throws Exception {
-        StringBuilder table =
-                new StringBuilder("\n| row | defect | jgroups-raft 1.1.4 | RaftQueue |\n|---|---|---|---|\n");
+        StringBuilder table = new StringBuilder(
+                "\n| row | defect | stock jgroups-raft 1.1.4 | built-in engine | jgroups-raft engine |\n|---|---|---|---|---|\n");
         for (EngineTable.Row row : EngineTable.rows()) {
             table.append("| ").append(row.id()).append(" | ").append(row.defect());
             table.append(" | ").append(runOnStock(row, directory.resolve(row.id())));
-            table.append(" | ")
-                    .append(runOnRaftQueue(row, directory.resolve(row.id() + "-here")))
-                    .append(" |\n");
+            for (SimulatedEngine engine : SimulatedEngine.values()) {
+                table.append(" | ").append(runOnRaftQueue(row, engine, directory.resolve(row.id() + "-" + engine)));
+            }
+            table.append(" |\n");
         }
         System.out.println(table);
         assertThat(unexpected).isEmpty();
@@ -46,19 +48,19 @@ class EngineTableTest {
         }
     }
 
-    private String runOnRaftQueue(EngineTable.Row row, Path directory) throws Exception {
-        if (row.raftQueue().isEmpty()) {
+    private String runOnRaftQueue(EngineTable.Row row, SimulatedEngine engine, Path directory) throws Exception {
+        if (row.proofs(engine).isEmpty()) {
             unexpected.add(row.id() + " has no RaftQueue test");
         }
         int n = 0;
         List<String> results = new ArrayList<>();
-        for (Proof proof : row.raftQueue()) {
+        for (Proof proof : row.proofs(engine)) {
             Path proofDirectory = directory.resolveSibling(directory.getFileName() + "-" + n++);
             try {
                 proof.schedule().run(Files.createDirectory(proofDirectory));
                 results.add(proof.where());
             } catch (Exception | AssertionError e) {
-                unexpected.add(row.id() + " fails on RaftQueue: " + proof.where() + ": " + e);
+                unexpected.add(row.id() + " fails on " + engine + ": " + proof.where() + ": " + e);
                 results.add("RED: " + proof.where() + ": " + brief(e));
             }
         }

@@ -19,7 +19,7 @@ import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.RAFT;
 
-/** Reproduces rows E1 to E13 on jgroups-raft. Each method passes if the defect occurs, and describes it. */
+/** Reproduces rows E1 to E14 on jgroups-raft. Each method passes if the defect occurs, and describes it. */
 final class StockElections {
     private static final String[] MEMBERS = {"a", "b", "c"};
     private static final Address A = StockServer.address("a");
@@ -292,5 +292,24 @@ final class StockElections {
         assertThat(c.lastAppended()).isZero();
         return "b restarted with an empty disk and voted: c leads, and no member of its majority has the acked "
                 + "write";
+    }
+
+    static String logOfADepartedVoterIsIgnored(Path directory) throws Exception {
+        StockServer b = new StockServer("b", MEMBERS).withEntries(1);
+        StockServer c = new StockServer("c", MEMBERS);
+        c.installView(View.create(C, 1, C, B));
+        c.election.startVotingThread();
+        c.createNewTerm();
+        c.election.whileVoting = () -> {
+            c.deliverTo(b, c);
+            b.deliverTo(c);
+            c.deliverTo(c);
+            c.installView(View.create(C, 2, C, A));
+        };
+        c.election.vote();
+
+        assertThat(c.isLeader()).isTrue();
+        assertThat(c.lastAppended()).isZero();
+        return "b voted with entry 1 and left the view; its vote elected c, which lacks that entry";
     }
 }

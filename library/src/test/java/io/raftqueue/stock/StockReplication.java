@@ -13,7 +13,7 @@ import org.jgroups.protocols.MFC;
 import org.jgroups.stack.Protocol;
 
 /**
- * Reproduces rows C1 to C9 on jgroups-raft 1.1.4. Each method passes if the defect occurs, and describes it. If one
+ * Reproduces rows C1 to C11 on jgroups-raft 1.1.4. Each method passes if the defect occurs, and describes it. If one
  * fails, the defect has been fixed and its row can be removed.
  */
 final class StockReplication {
@@ -185,5 +185,25 @@ final class StockReplication {
             runner.interrupt();
             runner.join(10_000);
         }
+    }
+
+    static String conflictDeletesItsWholeTerm(Path directory) throws Exception {
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1, 1);
+        a.append(B, 2, 2, 2, 1, 2); // this leader has committed entry 1, and has another entry 2
+
+        assertThat(a.lastAppended()).isZero();
+        return "a conflict at entry 2 also deleted entry 1, which was committed";
+    }
+
+    static String failedEntryIsSkipped(Path directory) throws Exception {
+        StockServer a = new StockServer("a", MEMBERS).leads(1);
+        CompletableFuture<byte[]> unreadable = a.setAsync(new byte[1], 0, 1, null);
+        a.write(7);
+        a.pump();
+        a.acknowledged(B, 2);
+
+        assertThat(unreadable).isCompletedExceptionally();
+        assertThat(a.state.values).containsExactly(7L);
+        return "the state machine threw at entry 1, and entry 2 was applied without it";
     }
 }

@@ -8,16 +8,16 @@ public final class ConsensusProofs {
     private ConsensusProofs() {}
 
     /** Returns the scenarios for a row of that table. */
-    public static List<Proof> of(String row) {
+    public static List<Proof> of(String row, SimulatedEngine engine) {
         return RaftScenario.all().stream()
                 .filter(scenario -> scenario.row().equals(row))
-                .map(ConsensusProofs::proof)
+                .map(scenario -> proof(scenario, engine))
                 .toList();
     }
 
-    private static Proof proof(RaftScenario scenario) {
+    private static Proof proof(RaftScenario scenario, SimulatedEngine engine) {
         return Proof.of("scenario: " + scenario.description(), () -> {
-            String failure = scenario.run(new RaftRules());
+            String failure = scenario.run(engine.rules());
             if (failure != null) {
                 throw new AssertionError(failure);
             }

@@ -19,9 +19,6 @@ class ConsensusScenariosTest {
     @ParameterizedTest
     @MethodSource("stories")
     void holds(SimulatedEngine engine, RaftScenario scenario) {
-        String failure = scenario.run(engine.rules());
-        System.out.printf(
-                "%-14s %s: %s%n", scenario.row(), scenario.description(), failure == null ? "holds" : failure);
-        assertThat(failure).isNull();
+        assertThat(scenario.run(engine.rules())).isNull();
     }
 }

@@ -12,9 +12,13 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A follower's responses when several requests arrive in one batch. */
 @Tag("deterministic")
+@ParameterizedClass
+@EnumSource(SimulatedEngine.class)
 class FollowerResponsesTest {
     private static final UUID CLUSTER = new UUID(0xC1, 1);
     private static final UUID LEADER = new UUID(0xA, 1);
@@ -30,14 +34,18 @@ class FollowerResponsesTest {
             return !diskFills && super.tryAppend(entries);
         }
     };
-    private final Consensus follower = new Consensus(
-            ConsensusOptions.defaults(),
-            SELF,
-            storage,
-            (envelope, member) -> responses.add(envelope.message()),
-            new NoOpConsensusListener(),
-            new SplittableRandom(1),
-            SimulatedEngine.DEFAULT.newFactory("self"));
+    private final Consensus follower;
+
+    FollowerResponsesTest(SimulatedEngine engine) {
+        follower = new Consensus(
+                ConsensusOptions.defaults(),
+                SELF,
+                storage,
+                (envelope, member) -> responses.add(envelope.message()),
+                new NoOpConsensusListener(),
+                new SplittableRandom(1),
+                engine.newFactory("self"));
+    }
 
     private void receive(RaftMessage message) {
         follower.receive(new Envelope(CLUSTER, LEADER, SELF, message), 1);

@@ -17,7 +17,8 @@ record RaftScenario(String row, String description, Consumer<RaftRules> steps) {
                         ReplicationScenarios.ALL,
                         DurabilityScenarios.ALL,
                         ElectionScenarios.ALL,
-                        MembershipScenarios.ALL)
+                        MembershipScenarios.ALL,
+                        EngineScenarios.ALL)
                 .flatMap(List::stream)
                 .toList();
     }

@@ -112,7 +112,7 @@ final class ReplicationScenarios {
         assertThat(f.consensus.commitIndex()).isEqualTo(4);
     }
 
-    private static Entry entry(long index, long term, char tag) {
+    static Entry entry(long index, long term, char tag) {
         return new Entry(
                 index,
                 term,

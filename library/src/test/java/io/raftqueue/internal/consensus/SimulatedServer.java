@@ -19,6 +19,7 @@ final class SimulatedServer implements ConsensusListener {
     Member member;
     UUID incarnation;
     Consensus consensus;
+    RaftEngine.Factory engine;
     SimulatedQueue state;
     long applied;
     boolean up;
@@ -66,6 +67,7 @@ final class SimulatedServer implements ConsensusListener {
         applied = s == null ? 0 : s.point().index();
         up = true;
         paused = false;
+        engine = SimulatedEngine.of(cluster.rules).newFactory(name());
         consensus = new Consensus(
                 cluster.options,
                 incarnation,
@@ -73,7 +75,7 @@ final class SimulatedServer implements ConsensusListener {
                 (envelope, to) -> cluster.network.send(this, envelope, to),
                 this,
                 new SplittableRandom(cluster.random.nextLong()),
-                SimulatedEngine.of(cluster.rules).newFactory(name()),
+                engine,
                 cluster.rules);
         sampledAt = now();
         consensus.start(s == null ? null : s.point(), now());

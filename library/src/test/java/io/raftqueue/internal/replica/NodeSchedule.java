@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -185,5 +186,10 @@ final class NodeSchedule {
         if (random.nextBoolean()) {
             nodes.run(m, m::flush);
         }
+    }
+
+    NodeSchedule on(SimulatedEngine engine) {
+        nodes.engine = engine;
+        return this;
     }
 }

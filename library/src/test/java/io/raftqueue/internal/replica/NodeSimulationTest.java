@@ -2,10 +2,13 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs seeded, single-threaded simulations of whole nodes: the production consensus, log, state machine, sessions,
@@ -25,24 +28,26 @@ class NodeSimulationTest {
     /** With fewer schedules, coverage ratios are not meaningful. */
     private static final int MIN_SCHEDULES_FOR_COVERAGE = 50;
 
-    @Test
-    void threeNodesUpholdGuarantees() {
-        assertGuarantees(3, SCHEDULES);
+    @ParameterizedTest
+    @EnumSource
+    void threeNodesUpholdGuarantees(SimulatedEngine engine) {
+        assertGuarantees(engine, 3, SCHEDULES);
     }
 
-    @Test
-    void fiveNodesUpholdGuarantees() {
-        assertGuarantees(5, FIVE_NODE_SCHEDULES);
+    @ParameterizedTest
+    @EnumSource
+    void fiveNodesUpholdGuarantees(SimulatedEngine engine) {
+        assertGuarantees(engine, 5, FIVE_NODE_SCHEDULES);
     }
 
-    private static void assertGuarantees(int voters, int schedules) {
+    private static void assertGuarantees(SimulatedEngine engine, int voters, int schedules) {
         if (schedules == 0) {
             return;
         }
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, voters, THREADS);
-        System.out.println(voters + " voters: " + c.summary());
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, voters, THREADS, engine);
+        System.out.println(engine + ", " + voters + " voters: " + c.summary());
         if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, seed -> new NodeSchedule(seed, voters)));
+            System.out.println(NodeCampaign.explain(c.failure, seed -> new NodeSchedule(seed, voters).on(engine)));
         }
         assertThat(c.failure).isNull();
         if (schedules >= MIN_SCHEDULES_FOR_COVERAGE) {
