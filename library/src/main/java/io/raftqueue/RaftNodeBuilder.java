@@ -2,7 +2,10 @@ package io.raftqueue;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.jgroups.stack.StackSource;
+import io.raftqueue.internal.jgroups.stack.StackXml;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.replica.runtime.EngineChoice;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.TimeLimits;
@@ -16,6 +19,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +52,8 @@ public final class RaftNodeBuilder {
     private @Nullable Boolean fsync;
     private @Nullable Boolean jmx;
     private @Nullable Tls tls;
+    private @Nullable Engine engine;
+    private @Nullable StackSource stack;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
     private final List<NodeListener> listeners = new ArrayList<>();
@@ -248,6 +255,48 @@ public final class RaftNodeBuilder {
         return this;
     }
 
+    /**
+     * Sets the engine, which must be the same on every member. Defaults to that of the directory, and for a new or
+     * restored one to {@link Engine#BUILT_IN}.
+     *
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder engine(Engine engine) {
+        this.engine = SetterChecks.once("engine", this.engine, engine);
+        return this;
+    }
+
+    /**
+     * Runs {@link Engine#JGROUPS_RAFT} on this JGroups stack instead of the shipped one. The node adds the Raft
+     * protocols, so the stack must have none. Unless the XML says otherwise, its transport listens on
+     * {@link #raftAddress} or {@link #bindAddress}, and diagnostics are off.
+     *
+     * @param xml the path of an XML file, or else of a resource on the class path
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder jgroupsStack(String xml) {
+        if (xml.isBlank()) {
+            throw new IllegalArgumentException("jgroupsStack is empty: give the path of an XML file or resource");
+        }
+        this.stack = SetterChecks.once("the JGroups stack", this.stack, new StackXml(xml));
+        return this;
+    }
+
+    /**
+     * Runs {@link Engine#JGROUPS_RAFT} on this channel. The node adds the Raft protocols, connects the channel to the
+     * group {@code raftqueue}, and closes it when it stops. Nodes find each other through the view, so
+     * {@link #raftAddress} only names this node and opens no port. Cannot be combined with {@link #tls}: encrypt in the
+     * stack instead.
+     *
+     * @param channel an unconnected channel; to share a connected one, an unconnected {@code ForkChannel} of it
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder jgroupsChannel(JChannel channel) {
+        this.stack = SetterChecks.once(
+                "the JGroups stack", this.stack, new StackSource.Given(Objects.requireNonNull(channel, "channel")));
+        return this;
+    }
+
     /** Sets whether the node registers MBeans ({@code io.raftqueue:type=Node,node=<id>}). Defaults to true. */
     public RaftNodeBuilder jmx(boolean jmx) {
         this.jmx = SetterChecks.once("jmx", this.jmx, jmx);
@@ -290,7 +339,7 @@ public final class RaftNodeBuilder {
      *
      * @throws IllegalStateException if a required setting is missing, if the directory belongs to another node or
      *     cluster or is in use by another process, if it is empty and no startup mode is set, or if the certificates of
-     *     {@link #tls} are unusable
+     *     {@link #tls} are unusable; also for the directory of another {@link #engine}, or an unusable JGroups stack
      * @throws NodeFailedException if the directory is unreadable or corrupt
      * @throws UncheckedIOException if the directory cannot be created, or the node cannot bind its Raft address
      */
@@ -299,6 +348,7 @@ public final class RaftNodeBuilder {
         HeapBudget heap = HeapBudget.ofThisProcess();
         ReplicatedNode node = ReplicatedNode.start(
                 options,
+                new EngineChoice(engine, stack),
                 electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
                 maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
         if (tracing != null) {

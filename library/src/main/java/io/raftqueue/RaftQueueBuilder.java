@@ -5,6 +5,7 @@ import io.raftqueue.internal.node.ReplicatedNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import org.jgroups.JChannel;
 
 /**
  * Builds the queue {@code default} on its own embedded node, which {@link RaftQueue#node()} returns. Closing the queue
@@ -103,6 +104,36 @@ public final class RaftQueueBuilder<T> {
      */
     public RaftQueueBuilder<T> electionTimeout(Duration timeout) {
         node.electionTimeout(timeout);
+        return this;
+    }
+
+    /**
+     * See {@link RaftNodeBuilder#engine}.
+     *
+     * @since 0.4.0
+     */
+    public RaftQueueBuilder<T> engine(Engine engine) {
+        node.engine(engine);
+        return this;
+    }
+
+    /**
+     * See {@link RaftNodeBuilder#jgroupsStack}.
+     *
+     * @since 0.4.0
+     */
+    public RaftQueueBuilder<T> jgroupsStack(String xml) {
+        node.jgroupsStack(xml);
+        return this;
+    }
+
+    /**
+     * See {@link RaftNodeBuilder#jgroupsChannel}.
+     *
+     * @since 0.4.0
+     */
+    public RaftQueueBuilder<T> jgroupsChannel(JChannel channel) {
+        node.jgroupsChannel(channel);
         return this;
     }
 

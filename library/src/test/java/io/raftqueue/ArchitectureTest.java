@@ -25,6 +25,7 @@ import java.io.ObjectOutputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jgroups.JChannel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +93,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "net..",
+                        API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",
@@ -112,6 +114,12 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "jgroups..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "queue..",
+                        "javax.management..",
+                        "org.slf4j..",
                         API,
                         INTERNAL + "text..",
                         INTERNAL + "consensus..",
@@ -161,6 +169,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA + ".offline..",
+                        INTERNAL + "jgroups.stack..",
                         PLATFORM,
                         API,
                         INTERNAL + "text..",
@@ -415,8 +424,18 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage(API)
                 .should()
+                .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(
+                                "org.jgroups..", "io.undertow..", "org.xnio..", "com.fasterxml.jackson..")
+                        .and(DescribedPredicate.not(JavaClass.Predicates.type(JChannel.class))))
+                .check(CLASSES);
+        noClasses()
+                .that()
+                .resideInAPackage(API)
+                .and()
+                .doNotBelongToAnyOf(RaftNodeBuilder.class, RaftQueueBuilder.class)
+                .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("org.jgroups..", "io.undertow..", "org.xnio..", "com.fasterxml.jackson..")
+                .belongToAnyOf(JChannel.class)
                 .check(CLASSES);
     }
 
@@ -476,6 +495,7 @@ class ArchitectureTest {
                         TIME,
                         HTTP + "..",
                         INTERNAL + "net..",
+                        INTERNAL + "jgroups.stack..",
                         INTERNAL + "tls..",
                         INTERNAL + "log.disk..",
                         PLATFORM,

@@ -37,6 +37,11 @@ record NodeBean(RaftNode node) implements NodeMXBean {
     }
 
     @Override
+    public String getEngine() {
+        return status().stats().getOrDefault("engine", NodeMXBean.super.getEngine());
+    }
+
+    @Override
     public String getClusterId() {
         return orEmpty(status().clusterId());
     }

@@ -3,8 +3,11 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executors;
@@ -42,6 +45,9 @@ public final class NodeBeans implements AutoCloseable {
     private final Map<String, Registration> queues = new HashMap<>();
 
     @GuardedBy("this")
+    private final List<ObjectName> protocols = new ArrayList<>();
+
+    @GuardedBy("this")
     private @Nullable ObjectName name;
 
     /** The version of the queues at the last sync. */
@@ -76,10 +82,23 @@ public final class NodeBeans implements AutoCloseable {
         name = registry.register(bean, "io.raftqueue:type=Node,node=" + Registry.value(node.id()));
         if (name != null) {
             events.sender.setSource(name);
+            registerProtocols(name);
         }
         node.addListener(events);
         syncQueues();
         var unused = scheduler.scheduleWithFixedDelay(this::syncQueues, 1, 1, TimeUnit.SECONDS);
+    }
+
+    @GuardedBy("this")
+    private void registerProtocols(ObjectName nodeName) {
+        for (var protocol : NodeInternals.of(node).protocolBeans().entrySet()) {
+            ObjectName registered = registry.register(
+                    protocol.getValue(),
+                    childName(nodeName, "type=Protocol", "protocol=" + Registry.value(protocol.getKey())));
+            if (registered != null) {
+                protocols.add(registered);
+            }
+        }
     }
 
     /** Debounces the sync to a few times a second, so that short-lived queues are never registered. */
@@ -110,7 +129,7 @@ public final class NodeBeans implements AutoCloseable {
         }
         for (QueueStats queue : changes.changed()) {
             if (!queues.containsKey(queue.name())) {
-                registerQueue(queue.name(), queueName(nodeName, queue.name()));
+                registerQueue(queue.name(), childName(nodeName, "type=Queue", "name=" + Registry.value(queue.name())));
             }
             Registration registration = queues.get(queue.name());
             if (registration != null) {
@@ -142,9 +161,9 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     /** Includes the node's {@code instance} key, to distinguish nodes with the same name. */
-    private static String queueName(ObjectName node, String queue) {
+    private static String childName(ObjectName node, String type, String key) {
         String instance = node.getKeyProperty("instance");
-        return "io.raftqueue:type=Queue,node=" + node.getKeyProperty("node") + ",name=" + Registry.value(queue)
+        return "io.raftqueue:" + type + ",node=" + node.getKeyProperty("node") + "," + key
                 + (instance == null ? "" : ",instance=" + instance);
     }
 
@@ -155,6 +174,8 @@ public final class NodeBeans implements AutoCloseable {
         node.removeListener(events);
         queues.values().forEach(registration -> registry.unregister(registration.name()));
         queues.clear();
+        protocols.forEach(registry::unregister);
+        protocols.clear();
         if (name != null) {
             registry.unregister(name);
             name = null;

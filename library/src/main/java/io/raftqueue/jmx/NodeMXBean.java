@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.Engine;
 import java.util.List;
 import java.util.Map;
 
@@ -14,6 +15,11 @@ public interface NodeMXBean {
 
     @Description("The short id of the cluster this node belongs to; empty before it belongs to one")
     String getClusterId();
+
+    @Description("The engine of this node: built-in or jgroups-raft")
+    default String getEngine() {
+        return Engine.BUILT_IN.toString();
+    }
 
     @Description("The role of this node: Leader, Follower, Candidate, Learner or Shutdown")
     String getRole();

@@ -26,7 +26,7 @@ final class Registry {
 
     /** Registers the bean, adding {@code instance=} if the name is taken. Returns the name, or null on failure. */
     @Nullable
-    ObjectName register(DescribedBean bean, String name) {
+    ObjectName register(Object bean, String name) {
         try {
             for (int instance = 1; instance <= MAX_INSTANCES; instance++) {
                 var candidate = new ObjectName(instance == 1 ? name : name + ",instance=" + instance);

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.internal.platform.Platform;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
 /** The demo: starts three nodes, sends and receives through all of them, and prints each step as a curl command. */
 final class Demo implements AutoCloseable {
@@ -31,6 +33,7 @@ final class Demo implements AutoCloseable {
     private static final String EMPTY = "{\"Data\":{}}\n";
 
     private final PrintWriter out;
+    private final @Nullable Engine engine;
     private final NodeClient client = new NodeClient(TIMEOUT);
 
     @GuardedBy("this")
@@ -43,14 +46,16 @@ final class Demo implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    Demo(PrintWriter out) throws IOException {
+    Demo(PrintWriter out, @Nullable Engine engine) throws IOException {
         this.out = out;
+        this.engine = engine;
         this.directory = Files.createTempDirectory("raftqueue-demo-");
     }
 
     /** Runs all steps once. Returns whether every response was as expected. */
     boolean run() throws IOException, InterruptedException {
-        print("Starting three nodes in this JVM, with data in " + directory);
+        print("Starting three nodes in this JVM" + (engine == null ? "" : " on the " + engine + " engine")
+                + ", with data in " + directory);
         configureNodes();
         for (Settings settings : nodes) {
             start(settings);
@@ -100,6 +105,7 @@ final class Demo implements AutoCloseable {
                     List.of(),
                     List.of(),
                     null,
+                    new EngineSettings(engine, null),
                     SecuritySettings.NONE));
         }
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Spec;
 /** Runs a three-node demo cluster in this JVM. */
 @Command(
         name = "demo",
-        customSynopsis = "queue demo [--once]",
+        customSynopsis = "queue demo [--once] [-engine=NAME]",
         description = "Run a three-node cluster in this JVM and send and receive comments through every node. Uses free"
                 + " ports and a temporary directory. Runs until Ctrl-C, then deletes its data.",
         footer = {"", "Exit codes: 0 if all responses were as expected; 1 otherwise."})
@@ -23,13 +24,19 @@ final class DemoCommand implements Callable<Integer> {
             description = "Check the responses and exit.")
     private boolean once;
 
+    @Option(
+            names = {"-engine", "--engine"},
+            paramLabel = "NAME",
+            description = "built-in or jgroups-raft. Default: built-in.")
+    private @Nullable String engine;
+
     @Spec
     private @Nullable CommandSpec spec;
 
     @Override
     public @Nullable Integer call() throws IOException, InterruptedException {
         var out = java.util.Objects.requireNonNull(spec).commandLine().getOut();
-        var demo = new Demo(out);
+        var demo = new Demo(out, EngineSettings.parse(OptionValue.text("engine", engine, System.getenv(), "")));
         Shutdown shutdown = Shutdown.onSignal(demo::close);
         try (demo) {
             boolean asExpected = demo.run();

@@ -95,6 +95,20 @@ final class Flags {
     String electionTimeout;
 
     @Option(
+            names = {"-engine", "--engine"},
+            paramLabel = "NAME",
+            description = "built-in or jgroups-raft, the same on every node. Default: that of -dir, or built-in.")
+    @Nullable
+    String engine;
+
+    @Option(
+            names = {"-jgroups-stack", "--jgroups-stack"},
+            paramLabel = "FILE",
+            description = "Run the jgroups-raft engine on this JGroups XML stack instead of the shipped one.")
+    @Nullable
+    String jgroupsStack;
+
+    @Option(
             names = {"-host", "--host"},
             paramLabel = "NAME,...",
             description = "Host names that browsers may use for -haddr, besides localhost and IP addresses. Other "

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
@@ -126,6 +127,7 @@ final class JoinTask implements Runnable {
                     return "it is not in a cluster yet";
                 }
             }
+            checkSameEngine();
             response = client.post(peer, "/join", settings.joinBody());
         } catch (IOException e) {
             switchProtocol();
@@ -153,6 +155,19 @@ final class JoinTask implements Runnable {
                         response.detail() + "; pass the token with -token-file=FILE or in " + ClientCredentials.TOKEN);
             default -> response.detail();
         };
+    }
+
+    /** Fails early, and also on a user's JGroups stack, where a node of the other engine only seems unreachable. */
+    private void checkSameEngine() throws IOException, InterruptedException {
+        Response response = client.get(peer, "/stats");
+        if (response.status() != 200 || !response.json().has("cluster")) {
+            return; // the response to the join says what is wrong
+        }
+        String engine =
+                response.json().path("engine").asText(Engine.BUILT_IN.toString()); // older releases have no other
+        if (!engine.equals(node.status().stats().get("engine"))) {
+            throw rejection("that cluster runs the " + engine + " engine: start this node with -engine=" + engine);
+        }
     }
 
     /** Switches between TLS and plaintext for the next attempt. Returns false if only one of them is allowed. */

@@ -13,6 +13,7 @@ import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
 import java.io.File;
+import java.util.List;
 
 /**
  * The jar's logging configuration. INFO lines of this package go to stdout without a prefix. Warnings, errors and the
@@ -34,6 +35,10 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         context.getLogger("io.raftqueue.internal.tls").setLevel(Level.INFO);
         // Without a network, this class warns nine times about a missing address that is not needed here.
         context.getLogger("org.jgroups.stack.Configurator").setLevel(Level.ERROR);
+        // These warn whenever a member stops or pauses, which the node reports itself.
+        for (String protocol : List.of("pbcast", "UNICAST3", "MERGE3", "FD_ALL3")) {
+            context.getLogger("org.jgroups.protocols." + protocol).setLevel(Level.ERROR);
+        }
         root.addAppender(console(context, ConsoleTarget.SystemOut, "%msg%n", new BelowWarning()));
         var warnings = new ThresholdFilter();
         warnings.setLevel(Level.WARN.toString());

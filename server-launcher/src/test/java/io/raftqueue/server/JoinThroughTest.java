@@ -46,6 +46,7 @@ class JoinThroughTest {
                 List.of(),
                 List.of(),
                 null,
+                new EngineSettings(null, null),
                 SecuritySettings.NONE);
         new JoinTask(settings, peer, node, startedAsVoter, rejection -> {
                     throw new AssertionError(rejection);
@@ -115,6 +116,7 @@ class JoinThroughTest {
                 List.of(),
                 List.of(),
                 null,
+                new EngineSettings(null, null),
                 new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
         var rejections = new LinkedBlockingQueue<String>();
         try (RaftNode first = RaftNode.builder()

@@ -80,6 +80,9 @@ public final class NodeProcess implements AutoCloseable {
         }
         var builder = new ProcessBuilder(command).directory(workingDirectory.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTQUEUE_"));
+        if (System.getProperty("test.engine") != null) {
+            builder.environment().put("RAFTQUEUE_ENGINE", System.getProperty("test.engine"));
+        }
         builder.environment().putAll(launch.environment());
         try {
             return new NodeProcess(builder.start(), commandLine, launch.endpoint());

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.TimeText;
@@ -36,8 +37,18 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
 
+    private volatile @Nullable Engine engine;
+    private volatile @Nullable String jgroupsStack;
     private volatile @Nullable Duration electionTimeout;
     private volatile @Nullable DataSize maxHeap;
+
+    Optional<Engine> engine() {
+        return Optional.ofNullable(engine);
+    }
+
+    Optional<String> jgroupsStack() {
+        return Optional.ofNullable(jgroupsStack).filter(xml -> !xml.isBlank());
+    }
 
     Optional<Duration> electionTimeout() {
         return Optional.ofNullable(electionTimeout);
@@ -103,6 +114,9 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     }
 
     private void bindOptions(Binder binder, BindHandler handler) {
+        binder.bind(PREFIX.append("engine"), Bindable.of(Engine.class), handler).ifBound(value -> engine = value);
+        binder.bind(PREFIX.append("jgroups-stack"), Bindable.of(String.class), handler)
+                .ifBound(value -> jgroupsStack = value);
         binder.bind(PREFIX.append("election-timeout"), Bindable.of(Duration.class), handler)
                 .ifBound(value -> electionTimeout = value);
         binder.bind(PREFIX.append("max-heap"), Bindable.of(DataSize.class), handler)

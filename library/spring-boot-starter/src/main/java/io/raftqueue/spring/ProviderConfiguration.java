@@ -106,6 +106,8 @@ class ProviderConfiguration {
             Optional.ofNullable(properties.bindAddress())
                     .filter(StringUtils::hasText)
                     .ifPresent(node::bindAddress);
+            added.engine().ifPresent(node::engine);
+            added.jgroupsStack().ifPresent(node::jgroupsStack);
             added.electionTimeout().ifPresent(node::electionTimeout);
             added.maxHeap().map(DataSize::toBytes).ifPresent(node::maxHeapBytes);
             tls(properties, bundles).ifPresent(node::tls);

@@ -15,10 +15,8 @@ import org.jgroups.raft.RaftHandle;
 import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The JGroups channel of a node. Connecting it starts the node; closing it stops the node's threads and connections.
- */
-public final class RaftChannel implements AutoCloseable {
+/** The channel of the built-in engine: a facade, which no message crosses. */
+public final class RaftChannel implements NodeChannel {
     private static final String CLUSTER = "raftqueue";
 
     public interface Node {
@@ -61,20 +59,17 @@ public final class RaftChannel implements AutoCloseable {
                 .put(RAFT.raft_id_key, id);
     }
 
+    @Override
     public void connect() throws Exception {
         channel.connect(CLUSTER);
     }
 
-    /** Notifies the role listeners of jgroups-raft. There are no notifications after {@link Role#SHUTDOWN}. */
+    @Override
     public void roleChanged(Role to) {
         raft.roleChanged(to);
     }
 
-    /**
-     * Returns the handle if it has the requested type, so that callers need not depend on JGroups.
-     *
-     * @param callbacks runs its listeners, and completes its futures
-     */
+    @Override
     public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         raft.callbacks = callbacks;
         return type.isInstance(handle) ? type.cast(handle) : null;

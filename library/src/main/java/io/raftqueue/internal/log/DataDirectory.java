@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * LOCK                        held while open; names the owner
- * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook
+ * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook;
+ *                             3 and 4: see {@link StoredEngine}
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
  * durable                     {@link DurableWatermark}: the durable watermark of the log
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataDirectory implements AutoCloseable {
     static final String FORMAT_FILE = "FORMAT";
     static final String TEMPORARY = ".tmp";
-    static final int FORMAT = 2;
+    static final int FORMAT = 4;
     private static final String FORMAT_PREFIX = "raftqueue-data ";
     private static final Pattern FORMAT_LINE = Pattern.compile(FORMAT_PREFIX + "[0-9]{1,6}");
     private static final int MAX_FORMAT_LINE_LENGTH = 64;
@@ -69,6 +71,16 @@ public final class DataDirectory implements AutoCloseable {
      * @throws CorruptLogException if its identity cannot be read
      */
     public static DataDirectory open(DiskDirectory disk, String nodeName, Supplier<UUID> uuids) {
+        return open(disk, nodeName, uuids, null);
+    }
+
+    /**
+     * Opens the directory for a node that is about to run.
+     *
+     * @param engineCheck called before anything is changed, if the directory is in a cluster; throws to refuse its engine
+     */
+    public static DataDirectory open(
+            DiskDirectory disk, String nodeName, Supplier<UUID> uuids, @Nullable Consumer<StoredEngine> engineCheck) {
         boolean opened = false;
         try {
             String process = "process " + ProcessHandle.current().pid();
@@ -76,7 +88,7 @@ public final class DataDirectory implements AutoCloseable {
             if (holder != null) {
                 throw new DirectoryInUseException(disk.path(), holder);
             }
-            IdentityFile identity = DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids));
+            IdentityFile identity = DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids, engineCheck));
             opened = true;
             return new DataDirectory(disk, identity);
         } catch (IOException e) {
@@ -88,11 +100,19 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static IdentityFile openLocked(DiskDirectory disk, String nodeName, Supplier<UUID> uuids)
+    private static IdentityFile openLocked(
+            DiskDirectory disk, String nodeName, Supplier<UUID> uuids, @Nullable Consumer<StoredEngine> engineCheck)
             throws IOException {
         disk.sync(); // directory entries left by a killed process may not be durable yet
         List<String> names = disk.list();
-        checkFormat(disk, names);
+        StoredEngine engine = checkFormat(disk, names);
+        if (engineCheck != null && names.contains(IdentityFile.NAME)) {
+            NodeIdentity stored = IdentityFile.read(disk);
+            // A restored directory starts a new cluster, which may run either engine.
+            if (stored.clusterId() != null && !stored.bootstrapPending()) {
+                engineCheck.accept(engine);
+            }
+        }
         for (String name : names) {
             if (isOurTemporary(name)) {
                 disk.delete(name);
@@ -153,13 +173,13 @@ public final class DataDirectory implements AutoCloseable {
         disk.sync();
     }
 
-    static void checkFormat(DiskDirectory disk, List<String> names) throws IOException {
+    static StoredEngine checkFormat(DiskDirectory disk, List<String> names) throws IOException {
         if (!names.contains(FORMAT_FILE)) {
             if (names.contains(IdentityFile.NAME)) {
                 throw new CorruptLogException(
                         disk, FORMAT_FILE, -1, "it is missing, though there is " + IdentityFile.NAME);
             }
-            return;
+            return StoredEngine.BUILT_IN;
         }
         String line;
         try (DiskFile file = disk.open(FORMAT_FILE)) {
@@ -174,6 +194,19 @@ public final class DataDirectory implements AutoCloseable {
         }
         if (format < 1) {
             throw new CorruptLogException(disk, FORMAT_FILE, 0, "it names no format");
+        }
+        return StoredEngine.ofFormat(format);
+    }
+
+    /** Reads the engine that last ran on a directory; the built-in one if none did. */
+    public static StoredEngine engineOf(DiskDirectory disk) throws IOException {
+        return checkFormat(disk, disk.list());
+    }
+
+    /** Durably records the engine that is about to run. */
+    public void recordEngine(StoredEngine engine) throws IOException {
+        if (engine != engineOf(disk)) {
+            writeFormat(disk, engine.format);
         }
     }
 
@@ -221,7 +254,7 @@ public final class DataDirectory implements AutoCloseable {
                 throw new WrongDirectoryException("data directory " + disk.path() + " holds no data of a cluster");
             }
             // An older release would resume in the old cluster and drop the new one.
-            writeFormat(disk, FORMAT);
+            writeFormat(disk, engineOf(disk).format);
             // Skip past lost ids first. After a crash here, ids jump ahead in the old cluster, which is harmless.
             RestoredFile.create(disk);
             identity.adoptCluster(clusterId, true);

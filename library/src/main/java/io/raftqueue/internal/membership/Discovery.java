@@ -11,6 +11,7 @@ import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.text.ClusterId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -171,6 +172,11 @@ final class Discovery {
             joinAddress = raftAddress;
             requestJoin(raftAddress);
         }
+    }
+
+    /** Returns the addresses through which this node tries to get into a cluster. */
+    Collection<String> contactAddresses() {
+        return joinAddress == null ? others.keySet() : List.of(joinAddress);
     }
 
     /** Asks the node at this address to add this one. */

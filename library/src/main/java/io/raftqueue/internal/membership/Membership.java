@@ -67,6 +67,7 @@ public final class Membership {
     private final Reachability reachability;
     private final MessageFilter filter;
     private final Discovery discovery;
+    private final EngineConflicts engines;
     private final MembershipRequests requests;
     private final MembershipChanges changes;
     private final FormatLevels formats;
@@ -116,6 +117,7 @@ public final class Membership {
         this.reachability = new Reachability(consensus, health, peers);
         this.filter = new MessageFilter(self, cluster, peers);
         this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::bootstrap);
+        this.engines = new EngineConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
         this.changes = new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability);
@@ -162,6 +164,11 @@ public final class Membership {
 
     /** Runs discovery, and advances joins and removals. Call it regularly. */
     public void tick(long now) {
+        MembershipException conflict = engines.check();
+        if (conflict != null) {
+            replica.fatal(conflict);
+            return;
+        }
         cluster.tick(now);
         cluster.formerPeers().forEach(member -> sendHello(member.raftAddress(), now));
         reachability.tick(now);

@@ -252,6 +252,11 @@ final class MembershipChanges {
                         && m.voter()
                         && m.raftAddress().equals(task.request.raftAddress()));
         if (now - task.since >= HELLO_LIMIT_NANOS || now - task.deadline >= 0) {
+            // Not earlier: the node may have been restarted with the right engine since the last connection.
+            String otherEngine = reachability.engineConflict(task.request.raftAddress());
+            if (otherEngine != null) {
+                return conflict(otherEngine);
+            }
             if (member) {
                 return new Verdict(Outcome.DONE, "");
             }

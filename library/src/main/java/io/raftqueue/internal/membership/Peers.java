@@ -82,6 +82,15 @@ final class Peers {
         return network.connectionProblem(raftAddress);
     }
 
+    /** Returns why the node at this address cannot join, if it runs the other engine; otherwise null. */
+    @Nullable
+    String engineConflict(String raftAddress) {
+        return network.runsOtherEngine(raftAddress)
+                ? "this cluster runs the " + network.engine() + " engine, and the node at " + raftAddress
+                        + " does not: " + EngineConflicts.remedy(network.engine())
+                : null;
+    }
+
     private String address(Member member) {
         String lastAddress = lastAddresses.get(member.incarnation());
         return lastAddress != null ? lastAddress : member.raftAddress();

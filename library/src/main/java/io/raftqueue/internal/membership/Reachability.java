@@ -75,4 +75,9 @@ public final class Reachability {
     public @Nullable String connectionProblem(String raftAddress) {
         return peers.connectionProblem(raftAddress);
     }
+
+    @Nullable
+    String engineConflict(String raftAddress) {
+        return peers.engineConflict(raftAddress);
+    }
 }

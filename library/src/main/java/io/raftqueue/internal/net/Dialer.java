@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
@@ -29,6 +30,7 @@ final class Dialer {
 
     private static final long TLS_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private final Engine engine;
     private final HostPort address;
     private final long processId;
     private final PeerLink.SocketFactory sockets;
@@ -40,7 +42,17 @@ final class Dialer {
 
     private long triedTlsAt;
 
-    Dialer(HostPort address, long processId, PeerLink.SocketFactory sockets, @Nullable NodeTls tls, boolean data) {
+    /** Whether the next connection greets with {@link Frames#claim}. */
+    boolean claims;
+
+    Dialer(
+            Engine engine,
+            HostPort address,
+            long processId,
+            PeerLink.SocketFactory sockets,
+            @Nullable NodeTls tls,
+            boolean data) {
+        this.engine = engine;
         this.address = address;
         this.processId = processId;
         this.sockets = sockets;
@@ -58,6 +70,8 @@ final class Dialer {
         if (tls != null) {
             try {
                 return connectTls(tls, onOpening, HANDSHAKE_TIMEOUT_MS);
+            } catch (OtherEngineException e) {
+                throw e;
             } catch (IOException e) {
                 tlsFailure = tls.reason(e);
                 if (!tls.allowsPlaintext()) {
@@ -70,7 +84,7 @@ final class Dialer {
             downgrades.add("the connection to " + address + " is made without TLS: " + tlsFailure, System.nanoTime());
         }
         onOpening.accept(open);
-        open.write(ByteBuffer.wrap(Frames.greeting(processId))); // all of it, as the channel still blocks
+        open.write(ByteBuffer.wrap(greeting())); // all of it, as the channel still blocks
         return open;
     }
 
@@ -102,17 +116,22 @@ final class Dialer {
         onOpening.accept(new PeerChannel(open, null, 0));
         try {
             TlsConnection secure = certificates.connect(open.socket(), data, millis);
-            secure.write(ByteBuffer.wrap(Frames.greeting(processId)));
+            secure.write(ByteBuffer.wrap(greeting()));
             open.socket().setSoTimeout(millis);
             int keepAlive = secure.input().read();
             if (keepAlive < 0) {
                 throw new EOFException("it closed the connection after the handshake: see its log");
             }
+            KeepAlive.checkEngine(engine, (byte) keepAlive);
             return new PeerChannel(open, secure, KeepAlive.level((byte) keepAlive));
         } catch (IOException | RuntimeException e) {
             open.close();
             throw e;
         }
+    }
+
+    private byte[] greeting() {
+        return claims ? Frames.claim(engine, processId) : Frames.greeting(engine, processId);
     }
 
     /** Tries each of the host's addresses, because some may be unreachable. */

@@ -9,13 +9,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The frames queued for one connection. Closes itself after a minute without frames. Thread-safe. */
-final class FrameQueue {
+public final class FrameQueue {
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * @param to the id of the target member; null for any node
      */
-    record Frame(ByteParts payload, @Nullable String to) {}
+    public record Frame(ByteParts payload, @Nullable String to) {}
 
     private final long maxBytes;
 
@@ -36,12 +36,12 @@ final class FrameQueue {
     /**
      * @param maxBytes the limit for all frames together; an empty queue accepts one larger frame
      */
-    FrameQueue(long maxBytes) {
+    public FrameQueue(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
     /** Adds the frame. Returns false if it does not fit, or the queue is closed. */
-    synchronized boolean add(Frame frame) {
+    public synchronized boolean add(Frame frame) {
         int delta = frame.payload().size();
         if (closed || (bytes > 0 && bytes + delta > maxBytes)) {
             return false;
@@ -53,7 +53,7 @@ final class FrameQueue {
         return true;
     }
 
-    synchronized @Nullable Frame poll() {
+    public synchronized @Nullable Frame poll() {
         Frame frame = frames.poll();
         if (frame != null) {
             count(-frame.payload().size());
@@ -76,14 +76,14 @@ final class FrameQueue {
     }
 
     /** Waits for a frame; false when the queue is closed. */
-    synchronized boolean await() throws InterruptedException {
+    public synchronized boolean await() throws InterruptedException {
         while (isOpen() && frames.isEmpty()) {
             TimeUnit.NANOSECONDS.timedWait(this, IDLE_NANOS - (System.nanoTime() - addedAt));
         }
         return !closed;
     }
 
-    synchronized boolean isOpen() {
+    public synchronized boolean isOpen() {
         if (frames.isEmpty() && System.nanoTime() - addedAt >= IDLE_NANOS) {
             close();
         }
@@ -95,7 +95,7 @@ final class FrameQueue {
         count(-bytes);
     }
 
-    synchronized void close() {
+    public synchronized void close() {
         if (!closed) {
             closed = true;
             clear();

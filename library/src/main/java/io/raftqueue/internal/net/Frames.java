@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.wire.ByteParts;
 import java.io.DataInputStream;
@@ -13,11 +14,13 @@ import java.util.zip.CRC32C;
  * other side sends one byte every half second while it receives data (see {@link KeepAlive}):
  *
  * <pre>
- * greeting  'R' 'Q' 'P' version(1) processId(8)
+ * greeting  'R' 'Q' engine(1) version(1) processId(8)
  * frame     length(4) crc32c-of-payload(4) payload(length)
  * </pre>
  *
- * The process id is a random number of the process that connected: see {@link DuplicateProcesses}. Malformed data
+ * The engine is 'P' for the built-in one and 'J' for jgroups-raft, or that letter in lower case in a {@link #claim}.
+ *
+ * <p>The process id is a random number of the process that connected: see {@link DuplicateProcesses}. Malformed data
  * closes the connection. The sender then reconnects, and Raft retransmits.
  */
 public final class Frames {
@@ -28,22 +31,36 @@ public final class Frames {
 
     private static final int SMALL_PAYLOAD = 256 << 10;
 
-    private static final byte[] GREETING = {'R', 'Q', 'P', VERSION};
-
     private Frames() {}
 
-    public static byte[] greeting(long processId) {
-        return ByteBuffer.allocate(GREETING.length + Long.BYTES)
-                .put(GREETING)
+    public static byte[] greeting(Engine engine, long processId) {
+        return greeting(letter(engine), processId);
+    }
+
+    /** The greeting for a node that runs the other engine at the address of a member. It may have lost its disk. */
+    static byte[] claim(Engine engine, long processId) {
+        return greeting(Character.toLowerCase(letter(engine)), processId);
+    }
+
+    private static byte[] greeting(char engine, long processId) {
+        return ByteBuffer.allocate(4 + Long.BYTES)
+                .put(new byte[] {'R', 'Q', (byte) engine, VERSION})
                 .putLong(processId)
                 .array();
     }
 
-    public static long readGreeting(DataInputStream in) throws IOException {
-        byte[] actual = new byte[GREETING.length];
+    private static char letter(Engine engine) {
+        return engine == Engine.BUILT_IN ? 'P' : 'J';
+    }
+
+    public static long readGreeting(Engine engine, DataInputStream in) throws IOException {
+        byte[] actual = new byte[4];
         in.readFully(actual);
-        if (!Arrays.equals(actual, 0, 3, GREETING, 0, 3)) {
+        if (actual[0] != 'R' || actual[1] != 'Q' || "PJpj".indexOf(actual[2]) < 0) {
             throw new IOException("not a RaftQueue peer");
+        }
+        if (Character.toUpperCase(actual[2]) != letter(engine)) {
+            throw new OtherEngineException(engine, Character.isLowerCase(actual[2]));
         }
         if (actual[3] != VERSION) {
             throw new IOException("peer protocol version " + actual[3] + ", this node speaks " + VERSION);

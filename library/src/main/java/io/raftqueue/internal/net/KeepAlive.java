@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Reads an accepted connection, and periodically writes back a one-byte keepalive. The byte is the format level that
  * this node can read (see {@link CommandCodec#LEVEL}). The first release sent 0, and ignored the byte.
+ * The jgroups-raft engine sets its highest bit.
  */
 final class KeepAlive extends FilterInputStream {
     static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -18,12 +20,19 @@ final class KeepAlive extends FilterInputStream {
     /** The JDK keeps a direct buffer of this size for each thread that has read a channel. */
     static final int MAX_READ_BYTES = 128 << 10;
 
+    private static final int JGROUPS_RAFT_BIT = 0x80;
+
+    /** Larger values are text or TLS records, of a server that is not a node. */
+    private static final int MAX_LEVEL = 19;
+
+    private final Engine engine;
     private final OutputStream out;
     /** The first keepalive is due immediately. */
     private final AtomicLong lastSentAt = new AtomicLong(System.nanoTime() - INTERVAL_NANOS);
 
-    KeepAlive(InputStream in, OutputStream out) {
+    KeepAlive(Engine engine, InputStream in, OutputStream out) {
         super(in);
+        this.engine = engine;
         this.out = out;
     }
 
@@ -47,7 +56,18 @@ final class KeepAlive extends FilterInputStream {
 
     /** Returns the format level that the sender of this keepalive can read. */
     static int level(byte keepAlive) {
-        return Math.max(CommandCodec.LEVEL_1, keepAlive);
+        return Math.max(CommandCodec.LEVEL_1, keepAlive & (JGROUPS_RAFT_BIT - 1));
+    }
+
+    /** Throws if this first keepalive of a connection is from a node of the other engine. */
+    static void checkEngine(Engine engine, byte keepAlive) throws OtherEngineException {
+        if ((keepAlive & JGROUPS_RAFT_BIT) != bit(engine) && level(keepAlive) <= MAX_LEVEL) {
+            throw new OtherEngineException(engine, false);
+        }
+    }
+
+    private static int bit(Engine engine) {
+        return engine == Engine.BUILT_IN ? 0 : JGROUPS_RAFT_BIT;
     }
 
     /** Returns when this side last received bytes or was busy with them, to within {@link #INTERVAL_NANOS}. */
@@ -60,7 +80,7 @@ final class KeepAlive extends FilterInputStream {
         long now = System.nanoTime();
         long last = lastSentAt.get();
         if (now - last >= INTERVAL_NANOS && lastSentAt.compareAndSet(last, now)) {
-            out.write(CommandCodec.LEVEL);
+            out.write(CommandCodec.LEVEL | bit(engine));
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.Engine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -24,6 +25,7 @@ final class OutboundConnection implements AutoCloseable {
 
     private static final int CHECK_MILLIS = 250;
 
+    private final Engine engine;
     private final PeerChannel peer;
     private final FrameQueue queue;
     private final LongSupplier clock;
@@ -46,7 +48,9 @@ final class OutboundConnection implements AutoCloseable {
     private @Nullable IOException failure;
 
     /** @param buffer belongs to this connection until it is closed */
-    OutboundConnection(PeerChannel peer, FrameQueue queue, ByteBuffer buffer, LongSupplier clock) throws IOException {
+    OutboundConnection(Engine engine, PeerChannel peer, FrameQueue queue, ByteBuffer buffer, LongSupplier clock)
+            throws IOException {
+        this.engine = engine;
         this.clock = clock;
         this.keepAlives = new KeepAliveMonitor(clock.getAsLong());
         this.peer = peer;
@@ -107,6 +111,9 @@ final class OutboundConnection implements AutoCloseable {
             more = writer.hasMore() && write() && writer.hasMore();
             blocked = writer.isBlocked();
             if (failure != null) {
+                if (formatLevel == 0) {
+                    readKeepAlives(); // a node of the other engine says so before it closes the connection
+                }
                 throw failure;
             }
         } finally {
@@ -147,16 +154,21 @@ final class OutboundConnection implements AutoCloseable {
     }
 
     /** Reads the keepalives. Returns why the connection has ended, or null if it has not. */
-    private @Nullable String readKeepAlives() {
+    private @Nullable String readKeepAlives() throws OtherEngineException {
         boolean received = false;
         try {
             for (int count = peer.read(readBuffer); count != 0; count = peer.read(readBuffer)) {
                 if (count < 0) {
                     return "the peer closed the connection";
                 }
+                if (formatLevel == 0) {
+                    KeepAlive.checkEngine(engine, readBuffer[0]);
+                }
                 formatLevel = KeepAlive.level(readBuffer[count - 1]);
                 received = true;
             }
+        } catch (OtherEngineException e) {
+            throw e;
         } catch (IOException e) {
             return e.toString();
         }

@@ -167,7 +167,7 @@ public final class PeerCodec {
     }
 
     /** Reads an address to which a response can be sent. */
-    static String address(WireReader in) {
+    public static String address(WireReader in) {
         String address = name(in);
         HostPort.parse("address", address, HostPort.Use.CONNECT);
         return address;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.wire.ByteParts;
@@ -23,12 +24,13 @@ import org.slf4j.LoggerFactory;
  * behind it on a slow or busy network. Frames may be lost, but arrive intact, and in order within one connection.
  * Thread-safe.
  */
-public final class PeerConnections implements AutoCloseable {
+public final class PeerConnections implements PeerLinks, AutoCloseable {
     /** The maximum number of addresses with open connections. A connection is closed after a minute of idleness. */
     public static final int MAX_LINKS = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
 
+    private final Engine engine;
     private final HostPort bind;
     private final boolean anyInterface;
     private final long processId;
@@ -48,18 +50,25 @@ public final class PeerConnections implements AutoCloseable {
      * @param tls this node's certificates; null for unauthenticated connections
      */
     public PeerConnections(
-            HostPort bind, boolean anyInterface, long processId, @Nullable NodeTls tls, PeerPort.Listener listener) {
-        this(bind, anyInterface, processId, tls, listener, Thread::start);
+            Engine engine,
+            HostPort bind,
+            boolean anyInterface,
+            long processId,
+            @Nullable NodeTls tls,
+            PeerPort.Listener listener) {
+        this(engine, bind, anyInterface, processId, tls, listener, Thread::start);
     }
 
     /** For tests: {@code starter} starts the threads, and may fail. */
     public PeerConnections(
+            Engine engine,
             HostPort bind,
             boolean anyInterface,
             long processId,
             @Nullable NodeTls tls,
             PeerPort.Listener listener,
             Consumer<Thread> starter) {
+        this.engine = engine;
         this.tls = tls;
         this.bind = bind;
         this.anyInterface = anyInterface;
@@ -70,7 +79,8 @@ public final class PeerConnections implements AutoCloseable {
 
     /** Binds the port, so that a port in use is reported before anything else starts. */
     public void listen() throws IOException {
-        port = new PeerPort(anyInterface ? new InetSocketAddress(bind.port()) : bind.resolve(), tls, listener, starter);
+        port = new PeerPort(
+                engine, anyInterface ? new InetSocketAddress(bind.port()) : bind.resolve(), tls, listener, starter);
     }
 
     public void open() {
@@ -81,13 +91,7 @@ public final class PeerConnections implements AutoCloseable {
         return bind;
     }
 
-    /**
-     * Sends a frame. Never blocks.
-     *
-     * @param to the id of the target member; null for any node at this address
-     * @param bulk whether it carries bulk data
-     * @throws IllegalArgumentException if the address is malformed
-     */
+    @Override
     public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
         send(bulk ? bulkLinks : links, address, to, frame, MAX_LINKS);
     }
@@ -96,8 +100,13 @@ public final class PeerConnections implements AutoCloseable {
      * Sends a presence frame on both connections, so that neither is closed as idle and the next data need not wait for
      * a reconnect.
      */
+    @Override
     public void sendPresence(String address, @Nullable String to, ByteParts frame) {
-        send(address, to, frame, false);
+        PeerLink link = link(links, address, MAX_LINKS);
+        if (link != null) {
+            link.expectMember();
+            link.send(frame, to);
+        }
         PeerLink bulk = bulkLinks.get(address);
         if (bulk != null) {
             bulk.send(frame, to);
@@ -105,6 +114,7 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /** Like {@link #send}, for non-members. They may use only half of the links, so members always get through. */
+    @Override
     public void sendToNonMember(String address, ByteParts frame) {
         send(links, address, null, frame, MAX_LINKS / 2);
     }
@@ -130,6 +140,7 @@ public final class PeerConnections implements AutoCloseable {
         try {
             return linkMap.computeIfAbsent(address, a -> {
                 PeerLink link = new PeerLink(
+                        engine,
                         to,
                         processId,
                         PeerConnections::connect,
@@ -158,17 +169,32 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /** Why messages to this address fail, or null if they do not. */
+    @Override
     public @Nullable String connectionProblem(String address) {
         PeerLink link = links.get(address);
         return link == null ? null : link.connectionProblem();
     }
 
     /** Returns the number of inbound plaintext connections. */
+    @Override
     public int plainConnections() {
         PeerPort open = port;
         return open == null ? 0 : open.plainConnections();
     }
 
+    @Override
+    public boolean runsOtherEngine(String address) {
+        PeerLink link = links.get(address);
+        return link != null && link.runsOtherEngine();
+    }
+
+    @Override
+    public boolean pollClaim() {
+        PeerPort open = port;
+        return open != null && open.pollClaim();
+    }
+
+    @Override
     public int formatLevel(String address) {
         PeerLink link = links.get(address);
         return link == null ? 0 : link.formatLevel();

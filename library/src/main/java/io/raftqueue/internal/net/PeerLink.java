@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
@@ -31,6 +32,7 @@ public final class PeerLink {
     private static final long MAX_BACKOFF_MS = 500;
     private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private final Engine engine;
     private final HostPort address;
     private final @Nullable NodeTls tls;
     private final Dialer dialer;
@@ -56,6 +58,12 @@ public final class PeerLink {
     /** Whether {@link #lastError} occurred after the peer had accepted a connection. */
     private volatile boolean failedAfterConnect;
 
+    /** Whether the last connection reached a node of the other engine. */
+    private volatile boolean otherEngine;
+
+    /** Whether a frame for a member was queued since the last attempt to connect. */
+    private volatile boolean toMember;
+
     private long backoff = FIRST_BACKOFF_MS;
 
     public interface SocketFactory {
@@ -69,17 +77,19 @@ public final class PeerLink {
      * @param whenIdle called on the link's thread when it closes because it was idle
      */
     public PeerLink(
+            Engine engine,
             HostPort address,
             long processId,
             SocketFactory sockets,
             @Nullable NodeTls tls,
             boolean data,
             Consumer<PeerLink> whenIdle) {
-        this(address, processId, sockets, tls, data, whenIdle, System::nanoTime);
+        this(engine, address, processId, sockets, tls, data, whenIdle, System::nanoTime);
     }
 
     /** @param keepAliveClock the clock, in nanoseconds, by which keepalives become overdue */
     PeerLink(
+            Engine engine,
             HostPort address,
             long processId,
             SocketFactory sockets,
@@ -87,10 +97,11 @@ public final class PeerLink {
             boolean data,
             Consumer<PeerLink> whenIdle,
             LongSupplier keepAliveClock) {
+        this.engine = engine;
         this.keepAliveClock = keepAliveClock;
         this.tls = tls;
         this.address = address;
-        this.dialer = new Dialer(address, processId, sockets, tls, data);
+        this.dialer = new Dialer(engine, address, processId, sockets, tls, data);
         this.whenIdle = whenIdle;
         thread = new Thread(this::run, "raftqueue-to-" + address);
         thread.setDaemon(true);
@@ -157,6 +168,8 @@ public final class PeerLink {
                             ? ByteBuffer.allocateDirect(WRITE_BUFFER_BYTES)
                             : ByteBuffer.allocate(WRITE_BUFFER_BYTES);
                 }
+                dialer.claims = otherEngine && toMember;
+                toMember = false;
                 PeerChannel open = dialer.dial(opening -> channel = opening);
                 connected = true;
                 while (open != null) {
@@ -171,17 +184,20 @@ public final class PeerLink {
     /** Uses a connection until it closes. Returns the TLS connection that replaces it, if any. */
     private @Nullable PeerChannel serve(PeerChannel open, ByteBuffer buffer) throws IOException {
         channel = open;
-        var serving = new OutboundConnection(open, queue, buffer, keepAliveClock);
+        var serving = new OutboundConnection(engine, open, queue, buffer, keepAliveClock);
         try (serving) {
             connection = serving;
             serving.frameAdded(); // only a write shows whether the problem is resolved
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();
+                    otherEngine = false;
                     noResponseReason = null;
                     backoff = FIRST_BACKOFF_MS;
                 }
-                lastError = serving.dropReason();
+                if (!otherEngine) {
+                    lastError = serving.dropReason();
+                }
                 PeerChannel secured = dialer.shouldRetryTls(open) ? dialer.tryUpgrade() : null;
                 if (secured != null) {
                     serving.finish();
@@ -210,7 +226,8 @@ public final class PeerLink {
         if (lastError == null) {
             failingSince = System.nanoTime();
         }
-        failedAfterConnect = connected;
+        otherEngine = failure instanceof OtherEngineException;
+        failedAfterConnect = connected && !otherEngine;
         lastError = failure.getMessage() == null ? failure.toString() : failure.getMessage();
         queue.clear(); // the queued messages are stale by now, and Raft retransmits
         Thread.sleep(backoff);
@@ -230,6 +247,15 @@ public final class PeerLink {
         String known = lastError;
         String noResponse = noResponseReason;
         return noResponse == null || (known != null && !failedAfterConnect) ? known : noResponse;
+    }
+
+    boolean runsOtherEngine() {
+        return otherEngine;
+    }
+
+    /** Records that the cluster has a member at this address. */
+    void expectMember() {
+        toMember = true;
     }
 
     /** Whether there has been no connection to this address for a while. */

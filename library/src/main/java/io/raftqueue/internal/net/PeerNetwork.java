@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.tls.NodeTls;
@@ -34,5 +35,20 @@ public interface PeerNetwork {
     /** Why messages to this address fail; null if they do not, or none was sent yet. */
     default @Nullable String connectionProblem(String raftAddress) {
         return null;
+    }
+
+    /** The engine of this node, and of every node that it can talk to. */
+    default Engine engine() {
+        return Engine.BUILT_IN;
+    }
+
+    /** Whether the last connection to this address reached a node of the other engine. */
+    default boolean runsOtherEngine(String raftAddress) {
+        return false;
+    }
+
+    /** Whether, since the last call, a cluster of the other engine has reported a member at this node's address. */
+    default boolean pollClaim() {
+        return false;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
@@ -49,6 +51,7 @@ public final class PeerPort {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
 
+    private final Engine engine;
     private final int port;
     private final ServerSocket server;
     private final @Nullable NodeTls tls;
@@ -59,6 +62,8 @@ public final class PeerPort {
     private final LimitedWarnings malformedWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings acceptWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings tlsWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings engineWarnings = new LimitedWarnings(1, LOG::warn);
+    private final AtomicBoolean claimed = new AtomicBoolean();
     private volatile boolean closed;
     private volatile @Nullable Thread acceptor;
 
@@ -91,8 +96,10 @@ public final class PeerPort {
     /**
      * @param tls this node's certificates; null to accept unauthenticated peers
      */
-    public PeerPort(InetSocketAddress at, @Nullable NodeTls tls, Listener listener, Consumer<Thread> starter)
+    public PeerPort(
+            Engine engine, InetSocketAddress at, @Nullable NodeTls tls, Listener listener, Consumer<Thread> starter)
             throws IOException {
+        this.engine = engine;
         this.port = at.getPort();
         this.tls = tls;
         this.listener = listener;
@@ -175,7 +182,7 @@ public final class PeerPort {
         try (socket) {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
-            KeepAlive keepAlive = connection.open(tls, GREETING_TIMEOUT_MS);
+            KeepAlive keepAlive = connection.open(engine, tls, GREETING_TIMEOUT_MS);
             connection.keepAlive = keepAlive;
             TlsConnection secure = connection.tls;
             if (secure != null) {
@@ -184,7 +191,7 @@ public final class PeerPort {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             var buffer = new ReadBuffer(keepAlive);
             DataInputStream in = new DataInputStream(buffer);
-            long processId = Frames.readGreeting(in);
+            long processId = Frames.readGreeting(engine, in);
             listener.onGreeting(source, processId);
             connection.onGreeting(processId);
             closeReplaced(connection);
@@ -208,6 +215,14 @@ public final class PeerPort {
                     "connection from {} timed out{}",
                     socket.getRemoteSocketAddress(),
                     connection.greeted ? "" : " and sent no greeting");
+        } catch (OtherEngineException e) {
+            if (e.claim) {
+                claimed.set(true);
+            }
+            engineWarnings.add(
+                    "rejected a node at " + source.host() + ": " + e.getMessage()
+                            + "; all members of a cluster need the same engine",
+                    System.nanoTime());
         } catch (SSLException e) {
             tlsWarnings.add(
                     "rejected a connection from " + socket.getRemoteSocketAddress() + ": "
@@ -242,6 +257,11 @@ public final class PeerPort {
                 greeted.socket.close();
             }
         }
+    }
+
+    /** See {@link PeerNetwork#pollClaim}. */
+    boolean pollClaim() {
+        return claimed.getAndSet(false);
     }
 
     /** Returns the number of plaintext connections. */

@@ -10,6 +10,7 @@
  *     {@code Dialer} opens a {@code PeerChannel}, and an {@code OutboundConnection} uses it, with a {@code FrameWriter}
  *     for the {@code FrameQueue}, until its {@code KeepAliveMonitor} times out. {@code PeerPort} accepts and reads;
  *     {@code Frames} and {@code KeepAlive} define the wire format.
+ * <li>{@code PeerLinks}: what carries frames, which is these connections or a JGroups channel.
  * <li>{@code DuplicateProcesses}: detects two processes with copies of one data directory.
  * <li>{@code PeerNetwork}: the interface to the rest of a node, which the simulation also implements.
  * </ul>

@@ -51,6 +51,7 @@ import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.replica.runtime.EngineChoice;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
@@ -200,8 +201,8 @@ public final class ReplicatedNode
     }
 
     /** Starts a member of a cluster. */
-    public static ReplicatedNode start(NodeOptions options, Timing timing, HeapBudget heap) {
-        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, timing, heap));
+    public static ReplicatedNode start(NodeOptions options, EngineChoice engine, Timing timing, HeapBudget heap) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, engine, timing, heap));
     }
 
     /**
@@ -232,6 +233,11 @@ public final class ReplicatedNode
     @Override
     public String id() {
         return backend.id();
+    }
+
+    @Override
+    public Map<String, Object> protocolBeans() {
+        return member == null ? Map.of() : member.protocolBeans();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -85,5 +86,10 @@ public interface ClusterMember {
      */
     default void backup(OutputStream to) throws IOException, InterruptedException {
         throw new UnsupportedOperationException("backup");
+    }
+
+    /** Returns an MBean for each JGroups protocol that carries the node's messages, by the protocol's name. */
+    default Map<String, Object> protocolBeans() {
+        return Map.of();
     }
 }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.spi;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.tls.NodeTls;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,5 +50,10 @@ public interface NodeInternals {
     /** Returns the service for Java clients, or null if the node has none. */
     default @Nullable ClientService clientService() {
         return null;
+    }
+
+    /** Returns an MBean for each JGroups protocol that carries the node's messages, by the protocol's name. */
+    default Map<String, Object> protocolBeans() {
+        return Map.of();
     }
 }

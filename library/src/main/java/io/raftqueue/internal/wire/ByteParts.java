@@ -23,6 +23,10 @@ public final class ByteParts {
         return new ByteParts(List.of(ByteBuffer.wrap(bytes)));
     }
 
+    public static ByteParts of(byte[] bytes, int offset, int length) {
+        return new ByteParts(List.of(ByteBuffer.wrap(bytes, offset, length)));
+    }
+
     public int size() {
         return size;
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
@@ -76,7 +77,8 @@ class PeerConnectionsTest {
         };
         port = FreePorts.one();
         Consumer<Thread> starter = this::start;
-        connections = new PeerConnections(new HostPort("localhost", port), false, 1, null, listener, starter);
+        connections = new PeerConnections(
+                Engine.BUILT_IN, new HostPort("localhost", port), false, 1, null, listener, starter);
         connections.listen();
         connections.open();
     }
@@ -96,7 +98,7 @@ class PeerConnectionsTest {
 
     private Socket dial(long start) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.getOutputStream().write(Frames.greeting(start));
+        socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, start));
         return socket;
     }
 
@@ -117,11 +119,12 @@ class PeerConnectionsTest {
     @Test
     void connectionIdleForAMinuteIsClosed() throws IOException {
         int other = FreePorts.one();
-        var peers = new PeerPort(new InetSocketAddress("localhost", other), null, listener, Thread::start);
+        var peers =
+                new PeerPort(Engine.BUILT_IN, new InetSocketAddress("localhost", other), null, listener, Thread::start);
         peers.open();
         try (var silent = new Socket("localhost", other)) {
             long before = System.nanoTime();
-            silent.getOutputStream().write(Frames.greeting(MEMBER));
+            silent.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, MEMBER));
             await().until(() -> greeted.contains(MEMBER));
             peers.closeIdle(before + TimeUnit.SECONDS.toNanos(59));
             silent.getOutputStream().write(frame());
@@ -164,10 +167,10 @@ class PeerConnectionsTest {
     void closedPortCanBeReboundImmediately() throws IOException {
         var at = new InetSocketAddress("localhost", FreePorts.one());
         for (int i = 0; i < 100; i++) {
-            var peers = new PeerPort(at, null, listener, Thread::start);
+            var peers = new PeerPort(Engine.BUILT_IN, at, null, listener, Thread::start);
             peers.open();
             try (var member = new Socket(at.getAddress(), at.getPort())) {
-                member.getOutputStream().write(Frames.greeting(MEMBER));
+                member.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, MEMBER));
                 assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
             } finally {
                 peers.close();
@@ -198,7 +201,7 @@ class PeerConnectionsTest {
             connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
             try (Socket socket = member.accept()) {
                 var in = new DataInputStream(socket.getInputStream());
-                Frames.readGreeting(in);
+                Frames.readGreeting(Engine.BUILT_IN, in);
                 assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("sent");
             }
         }
@@ -233,12 +236,12 @@ class PeerConnectionsTest {
             connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
             try (Socket data = member.accept()) {
                 var dataIn = new DataInputStream(data.getInputStream());
-                Frames.readGreeting(dataIn);
+                Frames.readGreeting(Engine.BUILT_IN, dataIn);
                 assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("data");
                 connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
                 try (Socket other = member.accept()) {
                     var otherIn = new DataInputStream(other.getInputStream());
-                    Frames.readGreeting(otherIn);
+                    Frames.readGreeting(Engine.BUILT_IN, otherIn);
                     assertThat(new String(FramesTest.read(otherIn), UTF_8)).isEqualTo("up");
                     assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("up");
                 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import java.io.DataInputStream;
@@ -43,6 +44,7 @@ class PeerLinkTest {
     void open() throws IOException {
         member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
         link = new PeerLink(
+                Engine.BUILT_IN,
                 new HostPort("localhost", member.getLocalPort()),
                 1,
                 this::connect,
@@ -67,7 +69,7 @@ class PeerLinkTest {
 
     private static DataInputStream readGreeting(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
-        Frames.readGreeting(in);
+        Frames.readGreeting(Engine.BUILT_IN, in);
         return in;
     }
 
@@ -78,7 +80,13 @@ class PeerLinkTest {
         InetAddress second = InetAddress.getAllByName("localhost")[1];
         try (var there = new ServerSocket(0, 8, second)) {
             PeerLink other = new PeerLink(
-                    new HostPort("localhost", there.getLocalPort()), 1, this::connect, null, false, c -> {});
+                    Engine.BUILT_IN,
+                    new HostPort("localhost", there.getLocalPort()),
+                    1,
+                    this::connect,
+                    null,
+                    false,
+                    c -> {});
             other.start(Thread::start);
             there.setSoTimeout(30_000);
             other.send(new byte[] {1});
@@ -182,8 +190,9 @@ class PeerLinkTest {
         });
         sends.start();
         try (Socket stale = member.accept()) {
-            DataInputStream in = new DataInputStream(new KeepAlive(stale.getInputStream(), stale.getOutputStream()));
-            Frames.readGreeting(in);
+            DataInputStream in = new DataInputStream(
+                    new KeepAlive(Engine.BUILT_IN, stale.getInputStream(), stale.getOutputStream()));
+            Frames.readGreeting(Engine.BUILT_IN, in);
             long until = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - until < 0) {
                 FramesTest.read(in);
@@ -209,6 +218,7 @@ class PeerLinkTest {
     void connectIsRetriedAfterThreadExhaustion() throws Exception {
         AtomicInteger dials = new AtomicInteger();
         PeerLink starved = new PeerLink(
+                Engine.BUILT_IN,
                 new HostPort("localhost", member.getLocalPort()),
                 1,
                 (to, timeoutMillis) -> {
@@ -259,8 +269,9 @@ class PeerLinkTest {
     void healthyConnectionStaysOpen() throws Exception {
         link.send(new byte[10]);
         try (Socket socket = member.accept()) {
-            DataInputStream in = new DataInputStream(new KeepAlive(socket.getInputStream(), socket.getOutputStream()));
-            Frames.readGreeting(in);
+            DataInputStream in = new DataInputStream(
+                    new KeepAlive(Engine.BUILT_IN, socket.getInputStream(), socket.getOutputStream()));
+            Frames.readGreeting(Engine.BUILT_IN, in);
             Random random = new Random(3);
             while (clock.get() < Duration.ofSeconds(5).toNanos()) {
                 assertThat(FramesTest.read(in)).hasSize(10);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
@@ -118,6 +119,9 @@ public class ClusterFixture implements AutoCloseable {
     /** Starts or restarts a node with the startup mode that {@code configure} sets. */
     public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> configure) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
+        if (TestEngine.SELECTED != Engine.BUILT_IN) {
+            builder.engine(TestEngine.SELECTED);
+        }
         options.accept(node, builder);
         RaftNode started = configure.apply(builder).start();
         running.put(node, started);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Engine;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerPort;
@@ -66,7 +67,11 @@ class ReplacedConnectionTest {
         NodeTls tls =
                 NodeTls.ofMember(Tls.pem(shop.member("node01").writeTo(directory.resolve("node01.pem"))), "node01");
         var peers = new PeerPort(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, new Recorder(), Thread::start);
+                Engine.BUILT_IN,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                tls,
+                new Recorder(),
+                Thread::start);
         peers.open();
         try (Socket older = greet(member)) {
             assertThat(events.take()).isEqualTo("stalled " + older.getLocalPort());
@@ -87,7 +92,7 @@ class ReplacedConnectionTest {
 
     private Socket greet(SSLContext member) throws IOException {
         Socket socket = member.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
-        socket.getOutputStream().write(Frames.greeting(7));
+        socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
         return socket;
     }
 

@@ -1,7 +1,13 @@
 package io.raftqueue.internal.replica.offline;
 
+import io.raftqueue.Engine;
+import io.raftqueue.internal.jgroups.stack.PeerStack;
+import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.internal.log.StoredEngine;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerEndpoint;
+import io.raftqueue.internal.net.PeerLinks;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
@@ -46,33 +52,50 @@ final class MemberProbe implements PeerPort.Listener {
      * @throws IOException if this node's own address cannot be used
      */
     static Map<String, ProbeResult> probe(
-            String name, HostPort localAddress, Collection<String> addresses, @Nullable NodeTls tls)
+            StoredEngine engine,
+            String name,
+            HostPort localAddress,
+            Collection<String> addresses,
+            @Nullable NodeTls tls)
             throws IOException, InterruptedException {
         var listener = new MemberProbe();
-        long start = UUID.randomUUID().getLeastSignificantBits();
-        try (var connections = new PeerConnections(localAddress, false, start, tls, listener)) {
-            connections.listen();
-            connections.open();
-            UUID anonymous =
-                    UUID.randomUUID(); // not the node's own incarnation, so that the others do not consider it up
-            long startedAt = System.nanoTime();
-            while (!listener.found.keySet().containsAll(addresses) && System.nanoTime() - startedAt < TIMEOUT_NANOS) {
-                for (String address : addresses) {
-                    if (!listener.found.containsKey(address)) {
-                        var hello =
-                                new Envelope(null, anonymous, name, localAddress.toString(), null, new Hello(address));
-                        connections.send(address, null, PeerCodec.encodeParts(hello), false);
-                    }
-                }
-                Thread.sleep(PAUSE_MILLIS);
-            }
-            for (String address : addresses) {
-                if (!listener.found.containsKey(address) && listens(address)) {
-                    listener.found.put(address, new ProbeResult(null, null, connections.connectionProblem(address)));
-                }
+        var endpoint = PeerEndpoint.of(localAddress, null, tls);
+        if (engine == StoredEngine.BUILT_IN) {
+            try (PeerConnections connections = endpoint.listen(Engine.BUILT_IN, listener)) {
+                connections.open();
+                return listener.ask(connections, name, localAddress, addresses);
             }
         }
-        return listener.found;
+        try (PeerStack stack = PeerStack.open(StackXml.SHIPPED, name, endpoint, listener)) {
+            stack.connect(() -> {});
+            return listener.ask(stack.links(), name, localAddress, addresses);
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private Map<String, ProbeResult> ask(
+            PeerLinks links, String name, HostPort localAddress, Collection<String> addresses)
+            throws InterruptedException {
+        UUID anonymous = UUID.randomUUID(); // not the node's own incarnation, so that the others do not consider it up
+        long startedAt = System.nanoTime();
+        while (!found.keySet().containsAll(addresses) && System.nanoTime() - startedAt < TIMEOUT_NANOS) {
+            for (String address : addresses) {
+                if (!found.containsKey(address)) {
+                    var hello = new Envelope(null, anonymous, name, localAddress.toString(), null, new Hello(address));
+                    links.send(address, null, PeerCodec.encodeParts(hello), false);
+                }
+            }
+            Thread.sleep(PAUSE_MILLIS);
+        }
+        for (String address : addresses) {
+            if (!found.containsKey(address) && listens(address)) {
+                found.put(address, new ProbeResult(null, null, links.connectionProblem(address)));
+            }
+        }
+        return found;
     }
 
     private static boolean listens(String address) {

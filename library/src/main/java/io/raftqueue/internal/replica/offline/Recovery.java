@@ -6,6 +6,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.NodeIdentity;
+import io.raftqueue.internal.log.StoredEngine;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -119,6 +120,13 @@ public final class Recovery {
 
     private Map<String, ProbeResult> probeMembers(@Nullable String raftAddress, @Nullable Tls tls)
             throws InterruptedException {
+        StoredEngine engine = engine();
+        if (engine == StoredEngine.OWN_STACK) {
+            throw new IllegalStateException(
+                    "recover cannot look for the other members on your own JGroups stack: stop them all, start "
+                            + identity.name()
+                            + " once with -engine=jgroups-raft and without that stack, stop it, and recover again");
+        }
         Member self = members.member(identity.incarnation());
         String local = raftAddress != null ? raftAddress : self == null ? null : self.raftAddress();
         if (local == null) {
@@ -129,7 +137,7 @@ public final class Recovery {
         NodeTls certificates = tls == null ? null : NodeTls.ofMember(tls, identity.name());
         try {
             HostPort at = HostPort.parse("raftAddress", local, HostPort.Use.CONNECT);
-            return MemberProbe.probe(identity.name(), at, addresses, certificates);
+            return MemberProbe.probe(engine, identity.name(), at, addresses, certificates);
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot contact the other members from " + local + " (" + e.getMessage()
@@ -140,6 +148,14 @@ public final class Recovery {
             if (certificates != null) {
                 certificates.close();
             }
+        }
+    }
+
+    private StoredEngine engine() {
+        try (NioDirectory disk = NioDirectory.open(directory)) {
+            return DataDirectory.engineOf(disk);
+        } catch (LogException | IOException e) {
+            throw new IllegalStateException(e.getMessage(), e);
         }
     }
 

@@ -1,9 +1,11 @@
 package io.raftqueue.internal.replica.runtime;
 
+import io.raftqueue.Engine;
 import io.raftqueue.internal.net.DuplicateProcesses;
 import io.raftqueue.internal.net.DuplicateProcesses.Verdict;
 import io.raftqueue.internal.net.PeerCodec;
-import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerEndpoint;
+import io.raftqueue.internal.net.PeerLinks;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerNetwork;
@@ -13,8 +15,6 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
 import io.raftqueue.internal.wire.ByteParts;
-import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.UUID;
@@ -32,7 +32,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaNetwork.class);
 
     private final RaftThread thread;
-    private final PeerConnections connections;
+    private final Engine engine;
     /** The number of the process at the other end of each connection. */
     private final ConcurrentMap<HostPort, Long> processes = new ConcurrentHashMap<>();
     /** The member that each of these processes runs, so that its loss can be reported. */
@@ -40,7 +40,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
 
     private final DuplicateProcesses duplicates = new DuplicateProcesses(server -> inbox().isPeer(server));
     /** A random id of this process. */
-    private final long process = UUID.randomUUID().getLeastSignificantBits();
+    private final long process;
 
     private final @Nullable NodeTls tls;
     /** The verified identity of each inbound connection; empty without TLS. */
@@ -48,41 +48,18 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
 
     private volatile @Nullable PeerInbox inbox;
 
-    /**
-     * Binds the port, but accepts no connections yet.
-     *
-     * @param advertised the address that the other members connect to
-     * @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface
-     * @param tls this node's certificates; null to accept unauthenticated peers
-     */
-    ReplicaNetwork(RaftThread thread, HostPort advertised, @Nullable String bind, @Nullable NodeTls tls)
-            throws IOException {
+    private volatile @Nullable PeerLinks links;
+
+    ReplicaNetwork(RaftThread thread, Engine engine, PeerEndpoint endpoint) {
         this.thread = thread;
-        this.tls = tls;
-        HostPort listen = bind == null ? advertised : HostPort.parse("bindAddress", bind, HostPort.Use.BIND);
-        boolean any = listen.host().isEmpty();
-        HostPort at = any ? new HostPort("localhost", listen.port()) : listen;
-        if (tls == null && (any || !isLoopback(at))) {
-            LOG.warn(
-                    "anyone who can reach raft address {} can read and change everything: give each node "
-                            + "its certificate, by .tls(Tls.pem(path)) or -tls=FILE, or let only members reach this"
-                            + " port",
-                    any ? ":" + at.port() : at);
-        }
-        this.connections = new PeerConnections(at, any, process, tls, this);
-        try {
-            connections.listen();
-        } catch (IOException e) {
-            throw new IOException(
-                    "cannot listen on raft address " + at + ": " + e.getMessage()
-                            + "; choose another address, or stop what uses it",
-                    e);
-        }
+        this.engine = engine;
+        this.process = endpoint.processId();
+        this.tls = endpoint.tls();
     }
 
-    private static boolean isLoopback(HostPort address) {
-        InetAddress resolved = address.resolve().getAddress();
-        return resolved != null && resolved.isLoopbackAddress();
+    /** Sets what carries the messages, before the first is sent. */
+    void sendThrough(PeerLinks carrier) {
+        links = carrier;
     }
 
     /** Sets the receiver of all messages, before the connections are opened. */
@@ -90,8 +67,8 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         inbox = receiver;
     }
 
-    PeerConnections connections() {
-        return connections;
+    private PeerLinks links() {
+        return Objects.requireNonNull(links, "nothing carries messages yet");
     }
 
     private PeerInbox inbox() {
@@ -104,22 +81,37 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         ByteParts frame = PeerCodec.encodeParts(message);
         String name = tls == null || to == null ? null : inbox().idOf(to);
         if (message.message() instanceof PeerMessage.Presence) {
-            connections.sendPresence(raftAddress, name, frame);
+            links().sendPresence(raftAddress, name, frame);
         } else if (to == null || inbox().isPeer(to)) {
-            connections.send(raftAddress, name, frame, message.message().isBulk());
+            links().send(raftAddress, name, frame, message.message().isBulk());
         } else {
-            connections.sendToNonMember(raftAddress, frame);
+            links().sendToNonMember(raftAddress, frame);
         }
     }
 
     @Override
     public int formatLevel(String raftAddress) {
-        return connections.formatLevel(raftAddress);
+        return links().formatLevel(raftAddress);
     }
 
     @Override
     public @Nullable String connectionProblem(String raftAddress) {
-        return connections.connectionProblem(raftAddress);
+        return links().connectionProblem(raftAddress);
+    }
+
+    @Override
+    public Engine engine() {
+        return engine;
+    }
+
+    @Override
+    public boolean runsOtherEngine(String raftAddress) {
+        return links().runsOtherEngine(raftAddress);
+    }
+
+    @Override
+    public boolean pollClaim() {
+        return links().pollClaim();
     }
 
     @Override
@@ -129,7 +121,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
 
     @Override
     public int plainConnections() {
-        return connections.plainConnections();
+        return links().plainConnections();
     }
 
     @Override

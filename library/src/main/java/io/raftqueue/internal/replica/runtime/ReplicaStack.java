@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.runtime;
 
+import io.raftqueue.Engine;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions;
@@ -8,7 +9,14 @@ import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.jgroups.NodeChannel;
 import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+import io.raftqueue.internal.jgroups.stack.EngineChannel;
+import io.raftqueue.internal.jgroups.stack.PeerStack;
+import io.raftqueue.internal.jgroups.stack.StackSource;
+import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.internal.jgroups.stack.TestedVersion;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.log.DataDirectory;
@@ -16,10 +24,13 @@ import io.raftqueue.internal.log.DirectoryInUseException;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.log.StoredEngine;
 import io.raftqueue.internal.log.WrongDirectoryException;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.membership.StoredConfiguration;
+import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.Environment;
 import io.raftqueue.internal.replica.ReplicaEvents;
@@ -70,7 +81,7 @@ final class ReplicaStack {
     final RaftThread raft;
     final @Nullable NodeTls tls;
     private final ReplicaNetwork network;
-    final RaftChannel channel;
+    final NodeChannel channel;
     final ReplicaFacade core;
     /** The files that were in the directory before this node started. */
     private final Set<String> preexistingFiles;
@@ -79,6 +90,7 @@ final class ReplicaStack {
 
     private ReplicaStack(
             NodeOptions options,
+            EngineChoice choice,
             Timing timing,
             HeapBudget heap,
             Supervisor supervisor,
@@ -114,7 +126,8 @@ final class ReplicaStack {
                         + " holds no data of a node: specify how this node starts, with standalone(), "
                         + "bootstrap(), members(…), join(…) or awaitJoin()");
             }
-            this.directory = DataDirectory.open(disk, options.id(), UUID::randomUUID);
+            this.directory = DataDirectory.open(
+                    disk, options.id(), UUID::randomUUID, engine -> choice.checkDirectory(options.directory(), engine));
             undo.add(directory::close);
             if (tls != null) {
                 tls.setMemberId(directory.identity().name());
@@ -124,9 +137,15 @@ final class ReplicaStack {
             undo.add(log::close);
             String raftAddress = raftAddress();
             this.raft = new RaftThread(clock, heap.limits(), onFailure);
-            this.network = new ReplicaNetwork(
-                    raft, HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
-            undo.add(network.connections()::close);
+            StoredEngine stored = choice.resolve(DataDirectory.engineOf(disk));
+            var endpoint = PeerEndpoint.of(
+                    HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
+            this.network = new ReplicaNetwork(raft, EngineChoice.engineOf(stored), endpoint);
+            Wiring wiring = stored == StoredEngine.BUILT_IN
+                    ? wireBuiltIn(endpoint, node, undo)
+                    : wireJGroupsRaft(choice.stack(), endpoint, node, undo);
+            this.channel = wiring.channel();
+            directory.recordEngine(stored);
             this.core = new ReplicaFacade(new Environment(
                     new LocalNode(
                             directory.identity(),
@@ -136,7 +155,7 @@ final class ReplicaStack {
                             options.begin(),
                             directory::adoptCluster),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
-                    RaftEngine.BUILT_IN,
+                    wiring.engine(),
                     log,
                     network,
                     completions,
@@ -154,13 +173,38 @@ final class ReplicaStack {
                     heap));
             undo.add(core::releaseHeap);
             network.deliverTo(core.inbox());
-            this.channel = new RaftChannel(directory.identity().name(), node, log, network.connections());
             undo.keep();
         }
     }
 
+    /** The parts that differ between the engines. */
+    private record Wiring(RaftEngine.Factory engine, NodeChannel channel) {}
+
+    private Wiring wireBuiltIn(PeerEndpoint endpoint, RaftChannel.Node node, Undo undo) throws Exception {
+        endpoint.warnIfExposed();
+        PeerConnections connections = endpoint.listen(Engine.BUILT_IN, network);
+        undo.add(connections::close);
+        network.sendThrough(connections);
+        var facade = new RaftChannel(id(), node, log, connections);
+        return new Wiring(RaftEngine.BUILT_IN, facade);
+    }
+
+    private Wiring wireJGroupsRaft(@Nullable StackSource own, PeerEndpoint endpoint, RaftChannel.Node node, Undo undo)
+            throws Exception {
+        TestedVersion.check(); // the directory may have chosen the engine
+        PeerStack peers = PeerStack.open(own == null ? StackXml.SHIPPED : own, id(), endpoint, network);
+        undo.add(peers::close);
+        if (peers.usesRaftPort()) {
+            endpoint.warnIfExposed();
+        }
+        network.sendThrough(peers.links());
+        var engine = new JGroupsRaft(id());
+        return new Wiring(engine, new EngineChannel(peers, engine, node, log));
+    }
+
     static ReplicaStack open(
             NodeOptions options,
+            EngineChoice choice,
             Timing timing,
             HeapBudget heap,
             Supervisor supervisor,
@@ -168,7 +212,8 @@ final class ReplicaStack {
             RaftChannel.Node node,
             Consumer<Throwable> onFailure) {
         try {
-            return new ReplicaStack(options, timing, heap, supervisor, events, node, onFailure);
+            choice.check(options.tls() != null);
+            return new ReplicaStack(options, choice, timing, heap, supervisor, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {
@@ -211,7 +256,7 @@ final class ReplicaStack {
     /** Returns why this address is unreachable, or null if it is reachable or nothing was sent there. */
     @Nullable
     String connectionProblem(String raftAddress) {
-        return network.connections().connectionProblem(raftAddress);
+        return network.connectionProblem(raftAddress);
     }
 
     private void onDisk(ExecutorService executor, Runnable task) {

@@ -47,6 +47,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -98,13 +99,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
 
-    RunningReplica(NodeOptions options, Timing timing, HeapBudget heap) {
+    RunningReplica(NodeOptions options, EngineChoice engine, Timing timing, HeapBudget heap) {
         this.heap = heap;
         this.supervisor = new Supervisor(options.id().isEmpty() ? "node" : options.id());
         this.clock = timing.clock();
         this.listeners = options.listeners();
         this.stack = Uninterruptible.supply(
-                "raftqueue-start", () -> ReplicaStack.open(options, timing, heap, supervisor, this, this, this::fail));
+                "raftqueue-start",
+                () -> ReplicaStack.open(options, engine, timing, heap, supervisor, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
         this.published = core.status();
@@ -289,6 +291,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         return stack.channel.unwrap(type, callbacks);
+    }
+
+    @Override
+    public Map<String, Object> protocolBeans() {
+        return stack.channel.protocolBeans();
     }
 
     @Override

@@ -53,6 +53,7 @@ final class NodeMetrics {
         stats.put("state", role.title());
         stats.put("term", Long.toString(f.term()));
         stats.put("id", source.self().name());
+        stats.put("engine", source.network().engine().toString());
         stats.put("cluster", f.clusterId() == null ? "" : ClusterId.shortId(f.clusterId()));
         stats.put("leader", leader == null ? "" : leader.id());
         stats.put("leader_raft_address", leader == null ? "" : leader.raftAddress());

@@ -17,6 +17,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.node.TestEngine;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -74,7 +75,11 @@ class EngineCallbacksTest {
         node = ReplicatedNode.withBackend(
                 options,
                 Clock.SYSTEM,
-                nodeOptions -> replica = new RunningReplica(nodeOptions, Timing.DEFAULT, HeapBudget.ofThisProcess()));
+                nodeOptions -> replica = new RunningReplica(
+                        nodeOptions,
+                        new EngineChoice(TestEngine.SELECTED, null),
+                        Timing.DEFAULT,
+                        HeapBudget.ofThisProcess()));
         node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }

@@ -2,12 +2,14 @@ package io.raftqueue.internal.replica.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Engine;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.PeerCodec;
+import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
@@ -16,8 +18,6 @@ import io.raftqueue.internal.replica.IsolatedCore;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.time.Clock;
-import io.raftqueue.simulation.FreePorts;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -35,8 +35,9 @@ class ReplicaNetworkTest implements BatchProcessor {
 
     /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test
-    void leaderIsNotLostWhileGreetedConnectionRemains() throws IOException {
-        var network = new ReplicaNetwork(raft, new HostPort("localhost", FreePorts.one()), null, null);
+    void leaderIsNotLostWhileGreetedConnectionRemains() {
+        var network =
+                new ReplicaNetwork(raft, Engine.BUILT_IN, PeerEndpoint.of(new HostPort("localhost", 3001), null, null));
         var plain = new HostPort("app1", 40_001);
         var secure = new HostPort("app1", 40_002);
         network.deliverTo(core.inbox());
@@ -53,7 +54,6 @@ class ReplicaNetworkTest implements BatchProcessor {
             assertThat(leader()).isNull();
         } finally {
             raft.stop();
-            network.connections().close();
         }
     }
 

@@ -6,6 +6,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.TestEngine;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -71,6 +72,7 @@ public final class ReplicasFixture extends ClusterFixture {
                         true,
                         false,
                         listeners),
+                new EngineChoice(TestEngine.SELECTED, null),
                 timing,
                 HeapBudget.ofThisProcess());
     }

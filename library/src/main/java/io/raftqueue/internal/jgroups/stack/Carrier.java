@@ -1,0 +1,73 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import io.raftqueue.internal.net.PeerLinks;
+import io.raftqueue.internal.wire.ByteParts;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.LongAdder;
+import org.jgroups.Address;
+import org.jgroups.BytesMessage;
+import org.jgroups.Event;
+import org.jgroups.Message;
+import org.jgroups.annotations.ManagedAttribute;
+import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.stack.Protocol;
+import org.jspecify.annotations.Nullable;
+
+/** The protocol that sends a node's peer frames as JGroups messages. All other messages pass through it. */
+abstract class Carrier extends Protocol implements PeerLinks {
+    static final short ID = 21073;
+
+    static {
+        ClassConfigurator.addIfAbsent(CarrierHeader.MAGIC, CarrierHeader.class);
+        ClassConfigurator.addIfAbsent(RaftPortAddress.MAGIC, RaftPortAddress.class);
+    }
+
+    @ManagedAttribute(description = "Messages sent to other nodes")
+    private final LongAdder sentMessages = new LongAdder();
+
+    @ManagedAttribute(description = "Messages received from other nodes")
+    private final LongAdder receivedMessages = new LongAdder();
+
+    private volatile Runnable onDisconnect = () -> {};
+
+    Carrier() {
+        id = ID;
+    }
+
+    /** Sets what runs when the channel begins to disconnect, whoever closes it. */
+    final void onDisconnect(Runnable action) {
+        onDisconnect = action;
+    }
+
+    final void sendDown(Address to, ByteParts payload, Message.Flag... flags) {
+        sentMessages.increment();
+        down_prot.down(new BytesMessage(to, payload.join()).setFlag(flags).putHeader(ID, new CarrierHeader()));
+    }
+
+    /** Called before the channel disconnects, when the node has stopped. */
+    void leave() {}
+
+    /** Handles a message of another node's carrier. */
+    abstract void receive(Message message, ByteBuffer payload);
+
+    @Override
+    public final @Nullable Object up(Message message) {
+        if (message.getHeader(ID) == null) {
+            return up_prot.up(message);
+        }
+        if (message.hasArray() && message.getLength() > 0) {
+            receivedMessages.increment();
+            receive(message, ByteBuffer.wrap(message.getArray(), message.getOffset(), message.getLength()));
+        }
+        return null;
+    }
+
+    @Override
+    public @Nullable Object down(Event event) {
+        if (event.getType() == Event.DISCONNECT) {
+            onDisconnect.run();
+            leave();
+        }
+        return down_prot.down(event);
+    }
+}

@@ -1,0 +1,84 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerPort;
+import io.raftqueue.internal.wire.ByteParts;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import org.jgroups.Message;
+import org.jgroups.annotations.MBean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The carrier above {@link RaftPortTransport}. It addresses peers physically, so Raft waits for no view, and bypasses
+ * retransmission and flow control, which Raft does itself. Messages cross the stack on the caller's thread.
+ */
+@MBean(description = "Carries RaftQueue's messages to Raft addresses")
+final class DirectCarrier extends Carrier {
+    private final RaftPortTransport transport;
+    private final PeerConnections connections;
+    private final PeerPort.Listener receiver;
+
+    DirectCarrier(RaftPortTransport transport, PeerConnections connections, PeerPort.Listener receiver) {
+        this.transport = transport;
+        this.connections = connections;
+        this.receiver = receiver;
+    }
+
+    @Override
+    public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
+        route(address, frame, encoded -> connections.send(address, to, encoded, bulk));
+    }
+
+    @Override
+    public void sendPresence(String address, @Nullable String to, ByteParts frame) {
+        transport.memberAt(address, to);
+        route(address, frame, encoded -> connections.sendPresence(address, to, encoded));
+    }
+
+    @Override
+    public void sendToNonMember(String address, ByteParts frame) {
+        route(address, frame, encoded -> connections.sendToNonMember(address, encoded));
+    }
+
+    private void route(String address, ByteParts frame, Consumer<ByteParts> route) {
+        sendDown(
+                new RaftPortAddress(address, route, null),
+                frame,
+                Message.Flag.OOB,
+                Message.Flag.NO_RELIABILITY,
+                Message.Flag.NO_FC);
+    }
+
+    @Override
+    void receive(Message message, ByteBuffer payload) {
+        if (message.getDest() instanceof RaftPortAddress local && local.arrival != null) {
+            receiver.onFrame(local.arrival.source(), payload, local.arrival.inline());
+        }
+    }
+
+    @Override
+    public int formatLevel(String address) {
+        return connections.formatLevel(address);
+    }
+
+    @Override
+    public @Nullable String connectionProblem(String address) {
+        return connections.connectionProblem(address);
+    }
+
+    @Override
+    public boolean runsOtherEngine(String address) {
+        return connections.runsOtherEngine(address);
+    }
+
+    @Override
+    public boolean pollClaim() {
+        return connections.pollClaim();
+    }
+
+    @Override
+    public int plainConnections() {
+        return connections.plainConnections();
+    }
+}

@@ -1,0 +1,72 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.net.FrameQueue;
+import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.net.PeerLink;
+import io.raftqueue.internal.wire.ByteParts;
+import java.util.function.Consumer;
+import org.jgroups.annotations.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A bounded queue of frames and a thread that sends them, because an application's stack may block. Thread-safe. */
+final class Outbox {
+    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+
+    private final String name;
+    private final Consumer<ByteParts> sender;
+    private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
+
+    /** Null before the first frame. It closes itself when it is idle, which ends its thread. */
+    @GuardedBy("this")
+    private @Nullable FrameQueue queue;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    Outbox(String name, Consumer<ByteParts> sender) {
+        this.name = name;
+        this.sender = sender;
+    }
+
+    /** Queues the frame, or drops it if it does not fit. */
+    synchronized void add(ByteParts frame) {
+        if (closed) {
+            return;
+        }
+        if (queue == null || !queue.isOpen()) {
+            var next = new FrameQueue(PeerLink.MAX_QUEUED);
+            DaemonThreads.named("raftqueue-to-" + name)
+                    .newThread(() -> drain(next))
+                    .start();
+            queue = next;
+        }
+        queue.add(new FrameQueue.Frame(frame, null));
+    }
+
+    private void drain(FrameQueue frames) {
+        try {
+            while (frames.await()) {
+                FrameQueue.Frame frame = frames.poll();
+                if (frame != null) {
+                    sender.accept(frame.payload());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException | OutOfMemoryError e) {
+            warnings.add("the JGroups stack failed to send to " + name + ": " + e, System.nanoTime());
+        } finally {
+            frames.close(); // the next frame starts a new thread, and Raft retransmits
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        if (queue != null) {
+            queue.close();
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import io.raftqueue.internal.net.PeerEndpoint;
+import io.raftqueue.internal.net.PeerLinks;
+import io.raftqueue.internal.net.PeerPort;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import org.jgroups.ChannelListener;
+import org.jgroups.JChannel;
+import org.jgroups.fork.ForkChannel;
+import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
+
+/** A JGroups channel with a {@link Carrier} on top of its stack, and the engine's protocols above that. */
+public final class PeerStack implements AutoCloseable {
+    private static final String CLUSTER = "raftqueue";
+
+    private final JChannel channel;
+    private final JChannel main;
+    private final Carrier carrier;
+
+    /** The protocols added to a fork stack, from the top down. It starts and stops only those it was created with. */
+    private final Deque<Protocol> forked = new ArrayDeque<>();
+
+    private volatile Runnable onDisconnect = () -> {};
+
+    /** No event reaches a fork stack when its main channel disconnects. */
+    private final ChannelListener mainListener = new ChannelListener() {
+        @Override
+        public void channelDisconnected(JChannel disconnected) {
+            onDisconnect.run();
+        }
+    };
+
+    private PeerStack(JChannel channel, Carrier carrier) {
+        this.channel = channel;
+        this.main = mainOf(channel);
+        this.carrier = carrier;
+    }
+
+    /** Creates the channel of a checked source. Nothing is received before {@link #connect}. */
+    public static PeerStack open(StackSource source, String name, PeerEndpoint endpoint, PeerPort.Listener receiver)
+            throws Exception {
+        JChannel channel = source.open(name, endpoint);
+        try {
+            List<Protocol> protocols = protocolsOf(channel);
+            StackRules.checkSettings(protocols);
+            Carrier carrier = protocols.get(0) instanceof RaftPortTransport transport
+                    ? transport.listen(endpoint, receiver, source.equals(StackXml.SHIPPED))
+                    : new ViewCarrier(endpoint, receiver);
+            var stack = new PeerStack(channel, carrier);
+            stack.add(List.of(carrier));
+            return stack;
+        } catch (Exception e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /** Returns the protocols that a message of this channel crosses, from the transport up. */
+    static List<Protocol> protocolsOf(JChannel channel) {
+        List<Protocol> protocols = new ArrayList<>();
+        for (Protocol protocol = topOf(channel); protocol != null; protocol = protocol.getDownProtocol()) {
+            protocols.add(0, protocol);
+        }
+        return protocols;
+    }
+
+    /** Returns the main channel of a fork channel, and any other channel itself. */
+    static JChannel mainOf(JChannel channel) {
+        return protocolsOf(channel).get(0).getProtocolStack().getChannel();
+    }
+
+    private static Protocol topOf(JChannel channel) {
+        ProtocolStack stack = channel.getProtocolStack();
+        return channel instanceof ForkChannel ? stack.getDownProtocol() : stack.getTopProtocol();
+    }
+
+    /** Adds protocols to the top of the stack, the lowest first. */
+    public synchronized void add(List<Protocol> protocols) throws Exception {
+        for (Protocol protocol : protocols) {
+            Protocol below = topOf(channel);
+            protocol.setProtocolStack(channel.getProtocolStack());
+            protocol.setDownProtocol(below);
+            setTop(protocol);
+            below.setUpProtocol(protocol);
+            if (channel instanceof ForkChannel) {
+                forked.push(protocol);
+            }
+        }
+        for (Protocol protocol : protocols) {
+            protocol.init();
+        }
+    }
+
+    private void setTop(Protocol protocol) {
+        ProtocolStack stack = channel.getProtocolStack();
+        protocol.setUpProtocol(stack);
+        stack.topProtocol(protocol);
+        stack.setDownProtocol(protocol);
+    }
+
+    public JChannel channel() {
+        return channel;
+    }
+
+    /** Whether the transport is {@link RaftPortTransport}, which the node's certificates can protect. */
+    public boolean usesRaftPort() {
+        return carrier instanceof DirectCarrier;
+    }
+
+    public PeerLinks links() {
+        return carrier;
+    }
+
+    /** @param onDisconnect runs when the channel disconnects, whoever closes it; it must be safe to repeat */
+    public synchronized void connect(Runnable onDisconnect) throws Exception {
+        for (Iterator<Protocol> upward = forked.descendingIterator(); upward.hasNext(); ) {
+            upward.next().start();
+        }
+        channel.connect(CLUSTER);
+        this.onDisconnect = onDisconnect;
+        carrier.onDisconnect(onDisconnect);
+        main.addChannelListener(mainListener);
+    }
+
+    @Override
+    public synchronized void close() {
+        main.removeChannelListener(mainListener);
+        channel.close();
+        while (!forked.isEmpty()) {
+            Protocol protocol = forked.pop();
+            protocol.stop();
+            protocol.destroy();
+            setTop(protocol.getDownProtocol());
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Properties;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses other releases of jgroups-raft: the engine's subclasses depend on the internals of one. */
+public final class TestedVersion {
+    private static final String TESTED = "1.1.4.Final";
+    static final String METADATA = "META-INF/maven/org.jgroups/jgroups-raft/pom.properties";
+
+    /** Identifies the release in a merged jar without Maven's metadata. */
+    static final String RAFT_CLASS = "org/jgroups/protocols/raft/RAFT.class";
+
+    private static final long RAFT_CLASS_CRC = 0xc6d7f437L;
+
+    private TestedVersion() {}
+
+    /** @throws IllegalStateException with the remedy, if the class path has another release */
+    public static void check() throws IOException {
+        check(TestedVersion.class.getClassLoader());
+    }
+
+    static void check(ClassLoader loader) throws IOException {
+        String found = version(loader);
+        if (!TESTED.equals(found)) {
+            throw new IllegalStateException("the jgroups-raft engine is tested only with jgroups-raft " + TESTED
+                    + ", and the class path has " + (found == null ? "an unknown version, without " + METADATA : found)
+                    + ": depend on org.jgroups:jgroups-raft:" + TESTED);
+        }
+    }
+
+    private static @Nullable String version(ClassLoader loader) throws IOException {
+        try (InputStream metadata = loader.getResourceAsStream(METADATA);
+                InputStream code = loader.getResourceAsStream(RAFT_CLASS)) {
+            if (metadata != null) {
+                var properties = new Properties();
+                properties.load(metadata);
+                return properties.getProperty("version");
+            }
+            var crc = new CRC32();
+            if (code != null) {
+                crc.update(code.readAllBytes());
+            }
+            return crc.getValue() == RAFT_CLASS_CRC ? TESTED : null;
+        }
+    }
+}

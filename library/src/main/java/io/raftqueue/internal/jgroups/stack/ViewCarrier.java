@@ -1,0 +1,273 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.net.PeerEndpoint;
+import io.raftqueue.internal.net.PeerPort;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.wire.ByteParts;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jgroups.Address;
+import org.jgroups.Event;
+import org.jgroups.Message;
+import org.jgroups.View;
+import org.jgroups.annotations.MBean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view, and
+ * frames are ordinary reliable unicasts. Nothing is sent to a node that has stopped answering, because the stack would
+ * keep it all for retransmission. Thread-safe.
+ */
+@MBean(description = "Carries RaftQueue's messages to members of the view")
+final class ViewCarrier extends Carrier {
+    private static final Logger LOG = LoggerFactory.getLogger(ViewCarrier.class);
+    private static final long PING_MILLIS = 500;
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** Members of the view that run no node may log each ping, so they get few. */
+    private static final int PINGS_PER_SEARCH = 10;
+
+    private static final ByteParts FRAME = ByteParts.of(new byte[] {Announcement.FRAME});
+
+    private final PeerEndpoint endpoint;
+    private final PeerPort.Listener receiver;
+    private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
+
+    /** Changed only while it is locked. */
+    private final Map<Address, Peer> peers = new ConcurrentHashMap<>();
+
+    private final ScheduledThreadPoolExecutor pings;
+    private volatile List<Address> view = List.of();
+
+    /** Whether a frame had no receiver since the last search. */
+    private volatile boolean missing;
+
+    /** Confined to the thread of {@link #pings}. */
+    private long ticks;
+
+    /** A node in the view. */
+    private final class Peer {
+        final Announcement node;
+
+        /** Stands for a connection from that node. */
+        final HostPort source;
+
+        final Outbox control;
+        final Outbox bulk;
+        volatile long answeredAt = System.nanoTime();
+
+        Peer(Address member, Announcement node) {
+            this.node = node;
+            this.source = new HostPort("process-" + Long.toHexString(node.processId()), 1);
+            this.control = new Outbox(node.raftAddress(), frame -> sendDown(member, frame, Message.Flag.NO_FC));
+            this.bulk = new Outbox(node.raftAddress(), frame -> sendDown(member, frame));
+        }
+
+        boolean answers() {
+            return System.nanoTime() - answeredAt < SILENCE_NANOS;
+        }
+    }
+
+    ViewCarrier(PeerEndpoint endpoint, PeerPort.Listener receiver) {
+        this.endpoint = endpoint;
+        this.receiver = receiver;
+        this.pings = new ScheduledThreadPoolExecutor(
+                1,
+                DaemonThreads.named("raftqueue-pings-" + endpoint.advertised()),
+                new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    @Override
+    public void start() {
+        var unused = pings.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(this::tick), PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void stop() {
+        pings.shutdown();
+        onView(List.of());
+    }
+
+    private void tick() {
+        peers.keySet().forEach(member -> announce(member, Announcement.PING));
+        if (++ticks % PINGS_PER_SEARCH == 0 && missing) {
+            missing = false;
+            search();
+        }
+    }
+
+    private void search() {
+        for (Address member : view) {
+            if (!member.equals(getTransport().getAddress()) && !peers.containsKey(member)) {
+                announce(member, Announcement.PING);
+            }
+        }
+    }
+
+    private void announce(Address member, int kind) {
+        var self = new Announcement(
+                kind,
+                endpoint.processId(),
+                CommandCodec.LEVEL,
+                endpoint.advertised().toString());
+        try {
+            sendDown(member, self.encode(), Message.Flag.NO_FC);
+        } catch (RuntimeException e) {
+            warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
+        }
+    }
+
+    @Override
+    public @Nullable Object up(Event event) {
+        if (event.getType() == Event.VIEW_CHANGE) {
+            onView(event.<View>getArg().getMembers());
+        }
+        return up_prot.up(event);
+    }
+
+    @Override
+    public @Nullable Object down(Event event) {
+        if (event.getType() == Event.VIEW_CHANGE) { // how a fork channel passes on its first view
+            onView(event.<View>getArg().getMembers());
+        }
+        return super.down(event);
+    }
+
+    @Override
+    void leave() {
+        List<Address> nodes = List.copyOf(peers.keySet());
+        stop();
+        nodes.forEach(member -> announce(member, Announcement.GOODBYE));
+    }
+
+    private void onView(List<Address> members) {
+        synchronized (peers) {
+            view = pings.isShutdown() ? List.of() : members;
+            peers.keySet().stream().filter(member -> !view.contains(member)).forEach(this::forget);
+        }
+        pings.execute(this::search);
+    }
+
+    private void forget(Address member) {
+        Peer peer = peers.remove(member);
+        if (peer != null) {
+            peer.control.close();
+            peer.bulk.close();
+            receiver.onClosed(peer.source);
+        }
+    }
+
+    @Override
+    void receive(Message message, ByteBuffer payload) {
+        Address member = message.getSrc();
+        try {
+            if (payload.get(payload.position()) == Announcement.FRAME) {
+                Peer peer = peers.get(member);
+                if (peer != null) {
+                    // Never inline: the application's messages must not wait for an fsync.
+                    receiver.onFrame(peer.source, payload.position(payload.position() + 1), false);
+                }
+            } else {
+                onAnnouncement(member, Announcement.decode(payload));
+            }
+        } catch (IllegalArgumentException e) {
+            warnings.add("malformed message from " + member + ": " + e.getMessage(), System.nanoTime());
+        }
+    }
+
+    private void onAnnouncement(Address member, Announcement node) {
+        synchronized (peers) {
+            if (node.kind() == Announcement.GOODBYE || !view.contains(member)) {
+                forget(member);
+                return;
+            }
+            Peer peer = peers.get(member);
+            if (peer == null || peer.node.processId() != node.processId()) {
+                forget(member);
+                peer = new Peer(member, node);
+                receiver.onGreeting(peer.source, node.processId());
+                peers.put(member, peer);
+            } else if (node.kind() == Announcement.PONG) {
+                peer.answeredAt = System.nanoTime();
+            }
+        }
+        if (node.kind() == Announcement.PING) {
+            announce(member, Announcement.PONG);
+        }
+    }
+
+    /** Returns the node with this address that answered last: a crashed one stays in the view for a while. */
+    private @Nullable Peer peerAt(String address) {
+        Peer found = null;
+        for (Peer peer : peers.values()) {
+            if (peer.node.raftAddress().equals(address) && (found == null || peer.answeredAt - found.answeredAt > 0)) {
+                found = peer;
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
+        Peer peer = peerAt(address);
+        if (peer == null) {
+            missing = true;
+        } else if (peer.answers()) {
+            (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame));
+        }
+    }
+
+    @Override
+    public void sendPresence(String address, @Nullable String to, ByteParts frame) {
+        send(address, to, frame, false);
+    }
+
+    @Override
+    public void sendToNonMember(String address, ByteParts frame) {
+        send(address, null, frame, false);
+    }
+
+    @Override
+    public int formatLevel(String address) {
+        Peer peer = peerAt(address);
+        return peer != null && peer.answers() ? peer.node.formatLevel() : 0;
+    }
+
+    @Override
+    public @Nullable String connectionProblem(String address) {
+        Peer peer = peerAt(address);
+        if (peer != null) {
+            return peer.answers() ? null : "it is in the JGroups view, but does not respond";
+        }
+        return address.equals(endpoint.advertised().toString())
+                ? null
+                : "no node in the JGroups view has exactly this Raft address: it must run the jgroups-raft engine, on the same stack";
+    }
+
+    /** A node of the built-in engine is never in the view. */
+    @Override
+    public boolean runsOtherEngine(String address) {
+        return false;
+    }
+
+    @Override
+    public boolean pollClaim() {
+        return false;
+    }
+
+    @Override
+    public int plainConnections() {
+        return 0;
+    }
+}

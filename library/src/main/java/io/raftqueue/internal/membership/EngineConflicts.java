@@ -1,0 +1,56 @@
+package io.raftqueue.internal.membership;
+
+import io.raftqueue.Engine;
+import io.raftqueue.MembershipException;
+import io.raftqueue.internal.net.PeerNetwork;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out that a node without data was started with another engine than its cluster. Owned by the Raft thread. */
+final class EngineConflicts {
+    private final LocalNode self;
+    private final PeerNetwork network;
+    private final ClusterIdentity cluster;
+    private final Discovery discovery;
+
+    EngineConflicts(LocalNode self, PeerNetwork network, ClusterIdentity cluster, Discovery discovery) {
+        this.self = self;
+        this.network = network;
+        this.cluster = cluster;
+        this.discovery = discovery;
+    }
+
+    /** Returns why this node must stop, or null. */
+    @Nullable
+    MembershipException check() {
+        if (network.pollClaim()
+                && (cluster.id() == null || (cluster.mayBeInWrongCluster() && cluster.everythingApplied()))) {
+            return conflict(
+                    "the cluster that has a member at " + self.raftAddress(),
+                    cluster.id() == null ? "" : ", on an empty directory and without -leader");
+        }
+        if (cluster.id() == null) {
+            Collection<String> contacted = discovery.contactAddresses();
+            List<String> foreign =
+                    contacted.stream().filter(network::runsOtherEngine).toList();
+            // A minority of a static membership is itself mistaken, and must not stop the others.
+            if (2 * foreign.size() > contacted.size()) {
+                return conflict("the cluster at " + String.join(", ", foreign), "");
+            }
+        }
+        return null;
+    }
+
+    private MembershipException conflict(String otherCluster, String furtherRemedy) {
+        Engine other = network.engine() == Engine.BUILT_IN ? Engine.JGROUPS_RAFT : Engine.BUILT_IN;
+        return new MembershipException(
+                MembershipException.Reason.CONFLICT,
+                self.name() + " runs the " + network.engine() + " engine, but " + otherCluster + " runs " + other + ": "
+                        + remedy(other) + furtherRemedy);
+    }
+
+    static String remedy(Engine wanted) {
+        return "start it with -engine=" + wanted + " or engine(Engine." + wanted.name() + ")";
+    }
+}

@@ -1,0 +1,13 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.Engine;
+import java.util.Locale;
+
+/** The engine of the shared fixtures: {@code -Dtest.engine=jgroups-raft}, or else the built-in one. */
+public final class TestEngine {
+    public static final Engine SELECTED = Engine.valueOf(System.getProperty("test.engine", "built-in")
+            .toUpperCase(Locale.ROOT)
+            .replace('-', '_'));
+
+    private TestEngine() {}
+}

@@ -1,0 +1,73 @@
+package io.raftqueue.server;
+
+import io.raftqueue.Engine;
+import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.OptionValue;
+import java.io.File;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated -engine and -jgroups-stack.
+ *
+ * @param engine null for that of the data directory
+ * @param stack the XML file of a JGroups stack; null for the shipped one
+ */
+record EngineSettings(@Nullable Engine engine, @Nullable String stack) {
+
+    /** @throws CommandFailure if the values are malformed or contradict each other */
+    static EngineSettings of(Flags flags, Map<String, String> environment) {
+        OptionValue<String> name = OptionValue.text("engine", flags.engine, environment, "");
+        OptionValue<String> stack = OptionValue.text("jgroups-stack", flags.jgroupsStack, environment, "");
+        Engine engine = parse(name);
+        if (stack.value().isEmpty()) {
+            return new EngineSettings(engine, null);
+        }
+        if (engine == Engine.BUILT_IN) {
+            throw CommandFailure.usage(
+                    name.source() + "=" + engine + " uses no JGroups stack: leave it or " + stack.source() + " out");
+        }
+        // Absolute, so that a missing udp.xml is an error, and not the stack of that name in JGroups' jar.
+        String file = new File(OptionValue.expandHome(stack.value())).getAbsolutePath();
+        if (listensElsewhere(file)
+                && !Flags.bool("insecure", flags.insecure, environment).value()) {
+            throw CommandFailure.usage(
+                    stack.source() + "=" + stack.value()
+                            + " lets other machines connect, through bind_addr, multicast or diagnostics: protect it in the stack or by a firewall, and add -insecure");
+        }
+        return new EngineSettings(engine, file);
+    }
+
+    private static boolean listensElsewhere(String file) {
+        try {
+            return new StackXml(file).listensElsewhere();
+        } catch (IllegalStateException e) {
+            throw CommandFailure.runtime(CommandFailure.oneLine(e));
+        }
+    }
+
+    /** Returns the named engine, or null for an empty value. */
+    static @Nullable Engine parse(OptionValue<String> name) {
+        if (name.value().isEmpty()) {
+            return null;
+        }
+        for (Engine engine : Engine.values()) {
+            if (engine.toString().replace("-", "").equalsIgnoreCase(name.value().replaceAll("[-_]", ""))) {
+                return engine;
+            }
+        }
+        throw CommandFailure.usage(
+                name.source() + "=" + name.value() + " is not an engine: use built-in or jgroups-raft");
+    }
+
+    void applyTo(RaftNodeBuilder builder) {
+        if (engine != null) {
+            builder.engine(engine);
+        }
+        if (stack != null) {
+            builder.jgroupsStack(stack);
+        }
+    }
+}
