@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /** Injects and reverts each kind of fault. Operator steps are in {@link Operator}. */
 final class FaultInjector {
     private static final Duration RECOVERY = Duration.ofMinutes(2);
-    private static final int SNAPSHOT_MILLIS = 30_000;
+    private static final int REQUEST_MILLIS = 30_000;
 
     private final Cluster cluster;
     private final NetworkLab lab;
@@ -70,6 +70,7 @@ final class FaultInjector {
             case ONE_WAY -> oneWay();
             case BRIDGE -> cut(cluster.anyPreferringTheLeader(), "sees both halves", lab::bridge);
             case SLOW_FSYNC -> slowFsync();
+            case FORCED_ELECTIONS -> forceElections();
             case CLOCK_JUMP -> clockJump();
             case SNAPSHOT -> snapshot();
             default -> operator.step(kind);
@@ -165,17 +166,33 @@ final class FaultInjector {
         }
     }
 
+    /** Changes the leader repeatedly while entries are in flight, which makes stock jgroups-raft lose them. */
+    private void forceElections() throws InterruptedException {
+        List<NodeSlot> members = cluster.shuffled();
+        members.forEach(slot -> slot.disk.orElseThrow().slowFsync(Duration.ofMillis(20)));
+        try {
+            for (int left = settings.brief() ? 3 : 15; left > 0; left--) {
+                NodeSlot leader = cluster.awaitLeader(RECOVERY);
+                NodeSlot next = cluster.otherThan(leader);
+                log.info("  election of " + next + ": " + post(leader, "/members/" + next.id() + "/lead"));
+            }
+        } finally {
+            members.forEach(slot -> slot.disk.orElseThrow().heal());
+        }
+    }
+
     /** Requests a snapshot from every running member. */
     private void snapshot() {
         for (NodeSlot slot : cluster.shuffled()) {
-            String result;
-            try {
-                result = "HTTP "
-                        + slot.request("POST", "/snapshot", SNAPSHOT_MILLIS).status();
-            } catch (IOException down) {
-                result = "none, " + down.getMessage();
-            }
-            log.info("  snapshot of " + slot + ": " + result);
+            log.info("  snapshot of " + slot + ": " + post(slot, "/snapshot"));
+        }
+    }
+
+    private static String post(NodeSlot slot, String path) {
+        try {
+            return "HTTP " + slot.request("POST", path, REQUEST_MILLIS).status();
+        } catch (IOException down) {
+            return "none, " + down.getMessage();
         }
     }
 }

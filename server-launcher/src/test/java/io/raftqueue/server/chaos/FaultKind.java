@@ -11,6 +11,7 @@ enum FaultKind {
     ONE_WAY("one-way partition", 2, Requirement.NETWORK),
     BRIDGE("bridge partition", 2, Requirement.NETWORK),
     SLOW_FSYNC("slow fsync", 1, Requirement.DISK),
+    FORCED_ELECTIONS("forced elections under slow appends", 1, Requirement.DISK),
     CLOCK_JUMP("wall clock jumps", 1, Requirement.CLOCK),
     SNAPSHOT("snapshot under load", 1, Requirement.NOTHING),
 
