@@ -215,4 +215,22 @@ class RepeatingProxyTest {
 
         assertThat(queue.poll()).isEqualTo("a");
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {401, 429})
+    void waitingLeaseGetsTheMessageOfTheFirstCopy(int status) throws InterruptedException {
+        queue.configure(settings -> settings.lease(Duration.ofHours(1)));
+        queue.purge();
+        proxy.rule = (connection, request) -> {
+            if (!(ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitLease)) {
+                return forward(connection, request);
+            }
+            proxy.rule = this::forward;
+            fixture.queue().send("c");
+            byte[] unused = forward(connection, request);
+            return StubServer.proxyResponse(status);
+        };
+
+        assertThat(queue.lease(Duration.ofSeconds(20)).payload()).isEqualTo("c");
+    }
 }

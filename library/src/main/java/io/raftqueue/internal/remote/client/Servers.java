@@ -129,7 +129,7 @@ final class Servers implements AutoCloseable {
      */
     private boolean mayHaveBeenRepeated(ClientRequest request, AttemptFailure failure) {
         return (failure.kind == AttemptFailure.Kind.REJECTED || failure.kind == AttemptFailure.Kind.REDIRECT)
-                && request instanceof ClientRequest.Apply
+                && (request instanceof ClientRequest.Apply || request instanceof ClientRequest.AwaitLease)
                 && isProxied();
     }
 

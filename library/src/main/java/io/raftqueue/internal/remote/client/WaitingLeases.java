@@ -2,7 +2,9 @@ package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -174,8 +176,7 @@ final class WaitingLeases {
             Result leased = NOTHING;
             RuntimeException failure = null;
             try {
-                ServerReply reply = poll();
-                leased = reply == null ? NOTHING : read(reply);
+                leased = lease();
             } catch (ClusterBinding.ClusterChangedException | UnsupportedOperationException | ClosedException e) {
                 LOG.debug("a long poll for queue {} ended without a response", lease.queue(), e);
             } catch (RuntimeException | Error e) {
@@ -186,6 +187,27 @@ final class WaitingLeases {
                 late.accept(failure == null ? leased : null);
             }
             stats.notifyListeners(lease.queue()); // other callers may have relied on this poll
+        }
+
+        /** Behind a proxy, a rejection is followed by a fence, which returns what another copy of the poll has leased. */
+        private Result lease() {
+            long startedAt = servers.clock.nanoTime();
+            try {
+                ServerReply reply = poll();
+                return reply == null ? NOTHING : read(reply);
+            } catch (NotAllowedException | OverloadedException | StorageFullException rejection) {
+                Result recovered = servers.isProxied() ? read(recover(startedAt)) : NOTHING;
+                if (recovered.equals(NOTHING)) {
+                    throw rejection;
+                }
+                return recovered;
+            }
+        }
+
+        /** @param sentAt a time before the lease began */
+        private ServerReply recover(long sentAt) {
+            ServerReply fenced = fence();
+            return new ServerReply(fenced.response(), fenced.epoch(), sentAt);
         }
 
         /** Returns null if nothing was leased, and no server responded. */
@@ -200,8 +222,7 @@ final class WaitingLeases {
                             exchange, new ClientRequest.AwaitLease(numbers.session, numbers.request, lease, millis));
                 } catch (AttemptFailure e) {
                     if (exchange.maybeApplied) {
-                        ServerReply recovered = fence();
-                        return new ServerReply(recovered.response(), recovered.epoch(), sentAt);
+                        return recover(sentAt);
                     } else if (e.kind == AttemptFailure.Kind.UNSUPPORTED) {
                         break;
                     }
