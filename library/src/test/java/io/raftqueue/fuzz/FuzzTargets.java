@@ -2,6 +2,7 @@ package io.raftqueue.fuzz;
 
 import io.raftqueue.internal.consensus.ConsensusFuzzTargets;
 import io.raftqueue.internal.http.sqs.SqsFuzzTargets;
+import io.raftqueue.internal.jgroups.stack.StackFuzzTargets;
 import io.raftqueue.internal.log.DirectoryFuzzTargets;
 import io.raftqueue.internal.log.LogFuzzTargets;
 import io.raftqueue.internal.log.NodeFuzzTargets;
@@ -36,6 +37,7 @@ final class FuzzTargets {
     static List<Group> groups() {
         Map<String, Supplier<FuzzTarget>> messages = new TreeMap<>();
         messages.putAll(PeerFuzzTargets.all());
+        messages.putAll(StackFuzzTargets.all());
         messages.putAll(ConsensusFuzzTargets.all());
         messages.putAll(CommandFuzzTargets.all());
         messages.putAll(StateFuzzTargets.all());

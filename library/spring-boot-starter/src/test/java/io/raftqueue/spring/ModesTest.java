@@ -107,6 +107,17 @@ class ModesTest {
     }
 
     @Test
+    void engineAndStackReachTheNode() throws Exception {
+        String data = "raftqueue.directory=" + directory.resolve("alone");
+        assertThatThrownBy(() ->
+                        applications.start(Greetings.class, data, "raftqueue.jgroups-stack=classpath:missing.xml"))
+                .hasStackTraceContaining("cannot read the JGroups stack classpath:missing.xml");
+        var application = applications.start(Greetings.class, data, "raftqueue.engine=jgroups-raft");
+        assertThat(application.getBean(RaftNode.class).status().stats()).containsEntry("engine", "jgroups-raft");
+        assertRoundTrip(application);
+    }
+
+    @Test
     void electionTimeoutReachesTheNode() throws Exception {
         String data = "raftqueue.directory=" + directory.resolve("alone");
         assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.election-timeout=5ms"))

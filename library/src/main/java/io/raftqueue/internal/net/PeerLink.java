@@ -207,6 +207,9 @@ public final class PeerLink {
             return null;
         } finally {
             connection = null;
+            if (serving.formatLevel() > 0) {
+                otherEngine = false; // an older release responds to a claim, and closes the connection
+            }
             formatLevel = 0; // the peer may come back as another release
             noResponseReason = serving.formatLevel() == 0 ? describeNoResponse(serving) : null;
         }

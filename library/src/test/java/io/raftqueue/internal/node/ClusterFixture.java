@@ -36,6 +36,8 @@ public class ClusterFixture implements AutoCloseable {
     private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
     private BiConsumer<Integer, RaftNodeBuilder> options = (node, builder) -> {};
 
+    private Engine engine = TestEngine.SELECTED == Engine.BUILT_IN ? null : TestEngine.SELECTED;
+
     /** Chooses the ports; starts nothing. */
     public ClusterFixture(Path directory, int nodes) {
         this.directory = directory;
@@ -50,6 +52,12 @@ public class ClusterFixture implements AutoCloseable {
     /** Sets options for the nodes that start from now on, by their number. */
     public final ClusterFixture with(BiConsumer<Integer, RaftNodeBuilder> more) {
         options = options.andThen(more);
+        return this;
+    }
+
+    /** Sets the engine of the nodes that start from now on; null to leave it to their directories. */
+    public final ClusterFixture on(Engine chosen) {
+        engine = chosen;
         return this;
     }
 
@@ -119,8 +127,8 @@ public class ClusterFixture implements AutoCloseable {
     /** Starts or restarts a node with the startup mode that {@code configure} sets. */
     public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> configure) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
-        if (TestEngine.SELECTED != Engine.BUILT_IN) {
-            builder.engine(TestEngine.SELECTED);
+        if (engine != null) {
+            builder.engine(engine);
         }
         options.accept(node, builder);
         RaftNode started = configure.apply(builder).start();

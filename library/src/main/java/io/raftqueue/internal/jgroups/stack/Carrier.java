@@ -1,26 +1,17 @@
 package io.raftqueue.internal.jgroups.stack;
 
 import io.raftqueue.internal.net.PeerLinks;
-import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
-import org.jgroups.Address;
-import org.jgroups.BytesMessage;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.annotations.ManagedAttribute;
-import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.stack.Protocol;
 import org.jspecify.annotations.Nullable;
 
 /** The protocol that sends a node's peer frames as JGroups messages. All other messages pass through it. */
 abstract class Carrier extends Protocol implements PeerLinks {
     static final short ID = 21073;
-
-    static {
-        ClassConfigurator.addIfAbsent(CarrierHeader.MAGIC, CarrierHeader.class);
-        ClassConfigurator.addIfAbsent(RaftPortAddress.MAGIC, RaftPortAddress.class);
-    }
 
     @ManagedAttribute(description = "Messages sent to other nodes")
     private final LongAdder sentMessages = new LongAdder();
@@ -31,6 +22,7 @@ abstract class Carrier extends Protocol implements PeerLinks {
     private volatile Runnable onDisconnect = () -> {};
 
     Carrier() {
+        MessageFrames.registerClasses();
         id = ID;
     }
 
@@ -39,9 +31,9 @@ abstract class Carrier extends Protocol implements PeerLinks {
         onDisconnect = action;
     }
 
-    final void sendDown(Address to, ByteParts payload, Message.Flag... flags) {
+    final void sendDown(Message message) {
         sentMessages.increment();
-        down_prot.down(new BytesMessage(to, payload.join()).setFlag(flags).putHeader(ID, new CarrierHeader()));
+        down_prot.down(message.putHeader(ID, new CarrierHeader()));
     }
 
     /** Called before the channel disconnects, when the node has stopped. */

@@ -42,12 +42,8 @@ final class DirectCarrier extends Carrier {
     }
 
     private void route(String address, ByteParts frame, Consumer<ByteParts> route) {
-        sendDown(
-                new RaftPortAddress(address, route, null),
-                frame,
-                Message.Flag.OOB,
-                Message.Flag.NO_RELIABILITY,
-                Message.Flag.NO_FC);
+        sendDown(new FrameMessage(new RaftPortAddress(address, route, null), frame)
+                .setFlag(Message.Flag.OOB, Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC));
     }
 
     @Override

@@ -65,7 +65,15 @@ final class MessageFrames {
             STABLE.StableHeader.class,
             GMS.GmsHeader.class);
 
+    static {
+        ClassConfigurator.addIfAbsent(CarrierHeader.MAGIC, CarrierHeader.class);
+        ClassConfigurator.addIfAbsent(RaftPortAddress.MAGIC, RaftPortAddress.class);
+    }
+
     private MessageFrames() {}
+
+    /** Runs the static initializer, so that any transport can decode this package's header and address. */
+    static void registerClasses() {}
 
     /** Encodes the message without copying an array payload. */
     static ByteParts encode(Message message, @Nullable Address destination, boolean carried) {
@@ -90,9 +98,7 @@ final class MessageFrames {
                 message.<Streamable>getObject().writeTo(out);
             }
             ByteParts head = ByteParts.of(out.buffer(), 0, out.position());
-            return type == BYTES
-                    ? head.concat(ByteParts.of(message.getArray(), message.getOffset(), message.getLength()))
-                    : head;
+            return type == BYTES ? head.concat(FrameMessage.payloadOf(message)) : head;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

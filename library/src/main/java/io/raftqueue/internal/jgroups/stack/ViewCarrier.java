@@ -15,10 +15,13 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;
+import org.jgroups.BytesMessage;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.annotations.MBean;
+import org.jgroups.fork.ForkProtocolStack;
+import org.jgroups.protocols.FORK;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,8 +72,8 @@ final class ViewCarrier extends Carrier {
         Peer(Address member, Announcement node) {
             this.node = node;
             this.source = new HostPort("process-" + Long.toHexString(node.processId()), 1);
-            this.control = new Outbox(node.raftAddress(), frame -> sendDown(member, frame, Message.Flag.NO_FC));
-            this.bulk = new Outbox(node.raftAddress(), frame -> sendDown(member, frame));
+            this.control = new Outbox(node.raftAddress(), frame -> unicast(member, frame, Message.Flag.NO_FC));
+            this.bulk = new Outbox(node.raftAddress(), frame -> unicast(member, frame));
         }
 
         boolean answers() {
@@ -115,6 +118,15 @@ final class ViewCarrier extends Carrier {
         }
     }
 
+    private void unicast(Address member, ByteParts payload, Message.Flag... flags) {
+        Message message = new BytesMessage(member, payload.join()).setFlag(flags);
+        if (stack instanceof ForkProtocolStack) {
+            // A fork stack that has no carrier yet throws unless the message names a channel.
+            message.putHeader(FORK.ID, new FORK.ForkHeader(null, "raftqueue-carrier"));
+        }
+        sendDown(message);
+    }
+
     private void announce(Address member, int kind) {
         var self = new Announcement(
                 kind,
@@ -122,7 +134,7 @@ final class ViewCarrier extends Carrier {
                 CommandCodec.LEVEL,
                 endpoint.advertised().toString());
         try {
-            sendDown(member, self.encode(), Message.Flag.NO_FC);
+            unicast(member, self.encode(), Message.Flag.NO_FC);
         } catch (RuntimeException e) {
             warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
         }
@@ -252,7 +264,7 @@ final class ViewCarrier extends Carrier {
         }
         return address.equals(endpoint.advertised().toString())
                 ? null
-                : "no node in the JGroups view has exactly this Raft address: it must run the jgroups-raft engine, on the same stack";
+                : "no node in the JGroups view has exactly this Raft address: it is down, or runs another engine or stack";
     }
 
     /** A node of the built-in engine is never in the view. */

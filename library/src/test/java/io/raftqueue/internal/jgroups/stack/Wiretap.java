@@ -1,0 +1,26 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.jgroups.Message;
+import org.jgroups.stack.Protocol;
+
+/** Counts the outgoing messages in which {@link #TEXT} is readable, and the bytes of all. */
+public class Wiretap extends Protocol {
+    static final String TEXT = "a confidential order";
+
+    final AtomicLong readable = new AtomicLong();
+    final AtomicLong bytes = new AtomicLong();
+
+    @Override
+    public Object down(Message message) {
+        if (message.hasArray() && message.getLength() > 0) {
+            bytes.addAndGet(message.getLength());
+            if (new String(message.getArray(), message.getOffset(), message.getLength(), UTF_8).contains(TEXT)) {
+                readable.incrementAndGet();
+            }
+        }
+        return down_prot.down(message);
+    }
+}
