@@ -4,6 +4,8 @@ import io.raftqueue.internal.net.PeerConnections;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jgroups.Message;
 import org.jgroups.annotations.MBean;
@@ -11,23 +13,47 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The carrier above {@link RaftPortTransport}. It addresses peers physically, so Raft waits for no view, and bypasses
- * retransmission and flow control, which Raft does itself. Messages cross the stack on the caller's thread.
+ * retransmission and flow control, which Raft does itself. Messages cross the stack on the caller's thread,
+ * except bulk data on a user's stack: encrypting a large batch on the Raft thread would delay heartbeats.
  */
 @MBean(description = "Carries RaftQueue's messages to Raft addresses")
 final class DirectCarrier extends Carrier {
     private final RaftPortTransport transport;
     private final PeerConnections connections;
     private final PeerPort.Listener receiver;
+    private final boolean shipped;
+    private final Map<String, FrameSender> bulkSenders = new ConcurrentHashMap<>();
 
-    DirectCarrier(RaftPortTransport transport, PeerConnections connections, PeerPort.Listener receiver) {
+    DirectCarrier(
+            RaftPortTransport transport, PeerConnections connections, PeerPort.Listener receiver, boolean shipped) {
         this.transport = transport;
         this.connections = connections;
         this.receiver = receiver;
+        this.shipped = shipped;
     }
 
     @Override
     public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
+        if (bulk && !shipped) {
+            bulkSenders.values().removeIf(FrameSender::isIdle);
+            bulkSenders
+                    .computeIfAbsent(
+                            address,
+                            unused -> new FrameSender(
+                                    address, queued -> sendNow(address, queued.to(), queued.payload(), true)))
+                    .add(frame, to);
+        } else {
+            sendNow(address, to, frame, bulk);
+        }
+    }
+
+    private void sendNow(String address, @Nullable String to, ByteParts frame, boolean bulk) {
         route(address, frame, encoded -> connections.send(address, to, encoded, bulk));
+    }
+
+    @Override
+    public void stop() {
+        bulkSenders.values().forEach(FrameSender::close);
     }
 
     @Override

@@ -52,7 +52,7 @@ public final class RaftPortTransport extends TP {
         PeerConnections bound = endpoint.listen(Engine.JGROUPS_RAFT, new Inbound(receiver, shipped));
         connections = bound;
         bind_addr = endpoint.bind().resolve().getAddress();
-        return new DirectCarrier(this, bound, receiver);
+        return new DirectCarrier(this, bound, receiver, shipped);
     }
 
     /** Records that the cluster has a member at this address, and tells the discovery protocol. */

@@ -65,15 +65,16 @@ final class ViewCarrier extends Carrier {
         /** Stands for a connection from that node. */
         final HostPort source;
 
-        final Outbox control;
-        final Outbox bulk;
+        final FrameSender control;
+        final FrameSender bulk;
         volatile long answeredAt = System.nanoTime();
 
         Peer(Address member, Announcement node) {
             this.node = node;
             this.source = new HostPort("process-" + Long.toHexString(node.processId()), 1);
-            this.control = new Outbox(node.raftAddress(), frame -> unicast(member, frame, Message.Flag.NO_FC));
-            this.bulk = new Outbox(node.raftAddress(), frame -> unicast(member, frame));
+            this.control =
+                    new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload(), Message.Flag.NO_FC));
+            this.bulk = new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload()));
         }
 
         boolean answers() {
@@ -236,7 +237,7 @@ final class ViewCarrier extends Carrier {
         if (peer == null) {
             missing = true;
         } else if (peer.answers()) {
-            (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame));
+            (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
         }
     }
 

@@ -109,6 +109,9 @@ class OwnStackTest {
                         .map(Wiretap.class::cast)
                         .toList();
         assertThat(fromTop.get(0).readable).hasPositiveValue();
+        assertThat(fromTop.get(0).threads)
+                .as("the sender, or a retransmission")
+                .allMatch(name -> name.matches("raftqueue-(to|jgroups)-.*"));
         assertThat(fromTop.get(1).readable).hasValue(0);
         assertThat(fromTop.get(1).bytes).hasValueGreaterThan(large.length());
         MBeanServer beans = ManagementFactory.getPlatformMBeanServer();

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A bounded queue of frames and a thread that sends them, because an application's stack may block. Thread-safe. */
-final class Outbox {
-    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+final class FrameSender {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameSender.class);
 
     private final String name;
-    private final Consumer<ByteParts> sender;
+    private final Consumer<FrameQueue.Frame> sender;
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
 
     /** Null before the first frame. It closes itself when it is idle, which ends its thread. */
@@ -26,13 +26,13 @@ final class Outbox {
     @GuardedBy("this")
     private boolean closed;
 
-    Outbox(String name, Consumer<ByteParts> sender) {
+    FrameSender(String name, Consumer<FrameQueue.Frame> sender) {
         this.name = name;
         this.sender = sender;
     }
 
     /** Queues the frame, or drops it if it does not fit. */
-    synchronized void add(ByteParts frame) {
+    synchronized void add(ByteParts frame, @Nullable String to) {
         if (closed) {
             return;
         }
@@ -43,7 +43,7 @@ final class Outbox {
                     .start();
             queue = next;
         }
-        queue.add(new FrameQueue.Frame(frame, null));
+        queue.add(new FrameQueue.Frame(frame, to));
     }
 
     private void drain(FrameQueue frames) {
@@ -51,7 +51,7 @@ final class Outbox {
             while (frames.await()) {
                 FrameQueue.Frame frame = frames.poll();
                 if (frame != null) {
-                    sender.accept(frame.payload());
+                    sender.accept(frame);
                 }
             }
         } catch (InterruptedException e) {
@@ -61,6 +61,11 @@ final class Outbox {
         } finally {
             frames.close(); // the next frame starts a new thread, and Raft retransmits
         }
+    }
+
+    /** Whether it has no thread, because it was unused for a minute. */
+    synchronized boolean isIdle() {
+        return queue == null || !queue.isOpen();
     }
 
     synchronized void close() {
