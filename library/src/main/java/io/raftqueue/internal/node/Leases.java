@@ -27,6 +27,7 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.time.Clock;
 import java.nio.charset.StandardCharsets;
@@ -321,7 +322,19 @@ final class Leases<T> implements WorkSource<T> {
                 ? action.get()
                 : node.backend
                         .readBarrier(queue.name(), queue.deadline())
-                        .thenComposeAsync(upToDate -> action.get(), node.threads);
+                        .thenComposeAsync(upToDate -> checkRole(), node.threads)
+                        .thenComposeAsync(allowed -> action.get(), node.threads);
+    }
+
+    /**
+     * Servers withhold the secret from a client that may not receive, to which every receipt would look forged. An ack that
+     * matches no delivery gets their refusal instead.
+     */
+    private CompletableFuture<?> checkRole() {
+        var none = new DeliveryCommand.Delivery(1, Long.MAX_VALUE);
+        return node.backend instanceof ClientBackend && node.backend.secret() == 0
+                ? submit(1, List.of(none), Settlement.ack())
+                : CompletableFuture.completedFuture(null);
     }
 
     /** Settles deliveries by receipt, and returns the stale receipts. */

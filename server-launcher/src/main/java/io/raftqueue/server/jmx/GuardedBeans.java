@@ -198,7 +198,8 @@ final class GuardedBeans implements InvocationHandler {
             String action =
                     Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
             try {
-                authorizeChange(client, queue(bean), operation, texts);
+                boolean namesQueue = operation.equals("deleteQueue") && texts.size() == 1;
+                authorizeChange(client, namesQueue ? texts.get(0) : queue(bean), operation, texts);
             } catch (SecurityException denied) {
                 Audit.log(client.name(), from, action + " refused");
                 throw denied;

@@ -1,46 +1,35 @@
 package io.raftqueue.server.jmx;
 
+import static io.raftqueue.server.jmx.EveryInterface.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.NotAllowedException;
-import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.access.AccessFile;
-import io.raftqueue.internal.access.AccessKey;
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.CurrentAccess;
-import io.raftqueue.jmx.NodeBeans;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.server.jmx.EveryInterface.Outcome;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.HexFormat;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.management.MBeanServer;
-import javax.management.ObjectName;
-import org.jspecify.annotations.Nullable;
+import javax.management.MBeanOperationInfo;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -50,151 +39,428 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Plays each operation through HTTP, the Java client, JMX and SQS, and expects the same effect or the same refusal. */
+/**
+ * Plays each changing operation as each client through every interface that has it, and expects the same effect or the same
+ * refusal.
+ */
 @Tag("slow")
 @Timeout(120)
 class SameAccessEverywhereTest {
-    private static final Duration WAIT = Duration.ofSeconds(30);
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final Map<String, String> TOKENS = new LinkedHashMap<>();
+    /** All may browse, because JMX shows a client nothing else. The queues under test start with "shop". */
+    private static final Map<String, String> GRANTS = Map.of(
+            "reader",
+            "browse",
+            "sender",
+            "browse; send shop*",
+            "worker",
+            "browse; receive shop*",
+            "stranger",
+            "browse; admin payroll",
+            "shop",
+            "browse; admin shop*",
+            "ops",
+            "admin");
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static NodeBeans beans;
-    private static AccessList access;
+    private static final Set<String> SENDERS = Set.of("sender", "shop", "ops");
+    private static final Set<String> WORKERS = Set.of("worker", "shop", "ops");
+    private static final Set<String> ADMINS = Set.of("shop", "ops");
+    private static final Set<String> OPS = Set.of("ops");
+
+    private static final String ARN = "arn:aws:sqs:us-east-1:000000000000:";
+
+    private static EveryInterface server;
     private static int queues;
 
-    /**
-     * An operation on a queue with the dead letter 1, the delayed message 2 with the name "n", and the ready message 3.
-     *
-     * @param allowed the clients that may perform it
-     * @param rest the method, the rest of the path after the queue, and the body
-     * @param jmx the name and the arguments
-     * @param sqs the action and its further fields; null if SQS has none
-     */
-    private record Case(
-            List<String> allowed,
-            String rest,
-            Consumer<RaftQueue<String>> java,
-            List<Object> jmx,
-            @Nullable String sqs,
-            Predicate<QueueStats> effect) {
-        @Override
-        public String toString() {
-            return jmx.toString();
+    /** A queue with four messages: "a" is dead, "b" is leased, "c" is delayed and named "n", and "d" is ready. */
+    private static final class Subject {
+        final String name = "shop" + queues++;
+        final RaftQueue<String> queue = local(name);
+        final String receipt;
+
+        /** IDs start at 1 only until a queue has been deleted. */
+        final long firstId;
+
+        Subject() {
+            queue.changeSettings(Map.of("lease", "1h", "retryDelay", "1m", "timeToLive", "2h"));
+            firstId = queue.sendAll(List.of("a", "b")).get(0);
+            queue.leaseAsync(WAIT).join().reject("no");
+            receipt = queue.leaseAsync(WAIT).join().receipt();
+            queue.send("c", SendOptions.none().name("n").delay(Duration.ofHours(1)));
+            queue.send("d");
+        }
+
+        long id(char message) {
+            return firstId + message - 'a';
+        }
+
+        /** Fills in the placeholders, of which "#a" is the ID of "a", and turns single quotes into those of JSON. */
+        String fill(String template) {
+            return Pattern.compile("#[a-d]")
+                    .matcher(template)
+                    .replaceAll(match -> Long.toString(id(match.group().charAt(1))))
+                    .replace("$queue", name)
+                    .replace("$receipt", receipt)
+                    .replace('\'', '"');
+        }
+
+        /** Returns the messages, as in "a:dead", and the settings, as in "lease=1h". */
+        Set<String> facts() {
+            Set<String> facts = new TreeSet<>();
+            queue.inspect(EnumSet.allOf(MessageState.class), 0, 100)
+                    .forEach(each -> facts.add(
+                            each.message().payload() + ":" + each.state().name().toLowerCase(Locale.ROOT)));
+            if (server.node.queueStats(name) == null) {
+                facts.add("deleted");
+            } else {
+                queue.settings().forEach((setting, value) -> facts.add(setting + "=" + value));
+            }
+            return facts;
+        }
+
+        /** Returns the messages that are no longer as they were, each with "-", and the new facts, each with "+". */
+        String changesSince(Set<String> before) {
+            Set<String> now = facts();
+            return Stream.concat(
+                            before.stream()
+                                    .filter(fact -> !now.contains(fact) && !fact.contains("="))
+                                    .map(fact -> "-" + fact),
+                            now.stream().filter(fact -> !before.contains(fact)).map(fact -> "+" + fact))
+                    .collect(Collectors.joining(" "));
         }
     }
 
-    static Stream<Case> cases() {
-        List<String> admins = List.of("shop", "ops");
-        return Stream.of(
-                new Case(
-                        admins,
-                        "DELETE /messages",
-                        RaftQueue::purge,
-                        List.of("purge"),
-                        "PurgeQueue ",
-                        stats -> stats.depth() == 0),
-                new Case(
-                        admins,
-                        "DELETE /messages?state=dead",
-                        queue -> queue.deadLetters().purge(),
-                        List.of("purgeDead"),
-                        null,
-                        stats -> stats.dead() == 0),
-                new Case(
-                        admins,
-                        "DELETE /messages/3",
-                        queue -> queue.delete(3),
-                        List.of("delete", 3L),
-                        null,
-                        stats -> stats.depth() == 0),
-                new Case(
-                        admins,
-                        "POST /messages:requeue?id=1",
-                        queue -> queue.deadLetters().requeue(1),
-                        List.of("requeue", 1L),
-                        null,
-                        stats -> stats.depth() == 2),
-                new Case(
-                        admins,
-                        "POST /messages/2/release",
-                        queue -> queue.release(2),
-                        List.of("release", 2L),
-                        null,
-                        stats -> stats.depth() == 2),
-                new Case(
-                        List.of("sender", "shop", "ops"),
-                        "POST /messages:cancel?name=n",
-                        queue -> queue.cancel("n"),
-                        List.of("cancel", "n"),
-                        null,
-                        stats -> stats.delayed() == 0),
-                new Case(
-                        admins,
-                        "PUT  {\"lease\":\"5s\"}",
-                        queue -> queue.changeSettings(Map.of("lease", "5s")),
-                        List.of("changeSetting", "lease", "5s"),
-                        "SetQueueAttributes ,\"Attributes\":{\"VisibilityTimeout\":\"5\"}",
-                        stats -> stats.settings().lease().toSeconds() == 5),
-                deadLetterQueue("shop-dead", admins),
-                deadLetterQueue("payroll", List.of("ops")));
+    private interface Call {
+        Outcome make(String client, Subject subject) throws Exception;
     }
 
-    private static Case deadLetterQueue(String target, List<String> allowed) {
-        String policy =
-                "{'deadLetterTargetArn':'arn:aws:sqs:us-east-1:000000000000:" + target + "','maxReceiveCount':3}";
-        return new Case(
-                allowed,
-                "PUT  {\"deadLetterQueue\":\"" + target + "\"}",
-                queue -> queue.configure(settings -> settings.deadLetterQueue(target)),
-                List.of("changeSetting", "deadLetterQueue", " " + target),
-                "SetQueueAttributes ,\"Attributes\":{\"RedrivePolicy\":\"" + policy.replace("'", "\\\"") + "\"}",
-                stats -> target.equals(stats.settings().deadLetterQueue()));
+    /** An operation, what it does for the clients that may perform it, and its form in each interface. */
+    private static final class Row {
+        final String title;
+        final Set<String> allowed;
+        final Outcome outcome;
+        final String changes;
+        final Map<String, Call> calls = new LinkedHashMap<>();
+        Consumer<Subject> preparation = subject -> {};
+
+        Row(String title, Set<String> allowed, Outcome outcome, String changes) {
+            this.title = title;
+            this.allowed = allowed;
+            this.outcome = outcome;
+            this.changes = changes;
+        }
+
+        Row given(Consumer<Subject> step) {
+            preparation = step;
+            return this;
+        }
+
+        Row given(String setting, String value) {
+            return given(subject -> subject.queue.changeSettings(Map.of(setting, value)));
+        }
+
+        Row through(String form, Call call) {
+            calls.put(form, call);
+            return this;
+        }
+
+        /** In the path, "~" is that of the queue. */
+        Row http(String request) {
+            String full = request.replace("~", "/queues/$queue");
+            return through(full, (client, subject) -> server.http(client, subject.fill(full)));
+        }
+
+        Row java(Consumer<RaftQueue<String>> call) {
+            return javaWith((queue, subject) -> call.accept(queue));
+        }
+
+        Row javaWith(BiConsumer<RaftQueue<String>, Subject> call) {
+            return through(
+                    "Java " + calls.size(),
+                    (client, subject) -> server.java(
+                            client, remote -> call.accept(remote.queue(subject.name, PayloadCodec.string()), subject)));
+        }
+
+        Row settle(Settlement how) {
+            return javaWith((queue, subject) ->
+                    queue.settleAsync(List.of(subject.receipt), how).join());
+        }
+
+        /** A character stands for the ID of that message. */
+        Row jmx(String operation, Object... arguments) {
+            return through(
+                    "JMX " + operation,
+                    (client, subject) -> server.jmx(
+                            client,
+                            server.bean(subject.name),
+                            operation,
+                            Stream.of(arguments)
+                                    .map(each -> each instanceof Character message
+                                            ? (Object) subject.id(message)
+                                            : subject.fill((String) each))
+                                    .toArray()));
+        }
+
+        Row sqs(String action, String fields) {
+            String body = "{'QueueUrl':'$queue'" + (fields.isEmpty() ? "" : "," + fields) + "}";
+            return through("SQS " + action, (client, subject) -> server.sqs(client, action, subject.fill(body)));
+        }
+
+        Row sqsAndBatch(String action, String fields) {
+            return sqs(action, fields).sqs(action + "Batch", "'Entries':[{'Id':'1'," + fields + "}]");
+        }
+
+        Row send(String body) {
+            return http("POST ~/messages " + body)
+                    .java(queue -> queue.send(body))
+                    .java(queue -> queue.sendAll(List.of(body)))
+                    .http("POST ~/messages:batch {'messages':[{'payload':" + body + "}]}")
+                    .http("POST /messages {'sends':[{'queue':'$queue','payload':" + body + "}]}")
+                    .sqs("SendMessage", "'MessageBody':'" + body + "'");
+        }
+
+        Row sendDelayed() {
+            return http("POST ~/messages?delay=10m 5")
+                    .java(queue -> queue.send("5", SendOptions.none().delay(Duration.ofMinutes(10))))
+                    .sqs("SendMessage", "'MessageBody':'5','DelaySeconds':600");
+        }
+
+        Row ackAndSend(String target) {
+            return http("POST ~/deliveries/$receipt/ack {'sends':[{'queue':'" + target + "','payload':5}]}")
+                    .through(
+                            "Java",
+                            (client, subject) -> server.java(
+                                    client,
+                                    remote -> remote.queue(subject.name, PayloadCodec.string())
+                                            .ackAsync(
+                                                    subject.receipt,
+                                                    sends -> sends.send(
+                                                            remote.queue(subject.fill(target), PayloadCodec.string()),
+                                                            "5"))
+                                            .join()));
+        }
+
+        Row edit(String body) {
+            return http("POST ~/dead/#a/requeue " + body)
+                    .javaWith((queue, subject) -> queue.deadLetters().requeue(subject.id('a'), body));
+        }
+
+        Row set(String setting, String value, String attribute, String sqsValue) {
+            return http("PUT ~ {'" + setting + "':'" + value + "'}")
+                    .javaWith((queue, subject) -> queue.changeSettings(Map.of(setting, subject.fill(value))))
+                    .jmx("changeSetting", setting, " " + value)
+                    .sqs("SetQueueAttributes", "'Attributes':{'" + attribute + "':'" + sqsValue + "'}");
+        }
+
+        Row deadLetterQueue(String target) {
+            return set(
+                    "deadLetterQueue",
+                    target,
+                    "RedrivePolicy",
+                    "{\\'deadLetterTargetArn\\':\\'" + ARN + target + "\\',\\'maxReceiveCount\\':20}");
+        }
+
+        @Override
+        public String toString() {
+            return title;
+        }
+    }
+
+    private static Row served(String title, Set<String> allowed, String changes) {
+        return new Row(title, allowed, Outcome.SERVED, changes);
+    }
+
+    /** Only clients with the role are asked: one without it may get either refusal. */
+    private static Row refused(String title, Outcome outcome) {
+        return new Row(title, OPS, outcome, "");
+    }
+
+    static Stream<Row> sending() {
+        return Stream.of(
+                served("send", SENDERS, "+5:ready").send("5").sqsAndBatch("SendMessage", "'MessageBody':'5'"),
+                served("send with a delay", SENDERS, "+5:delayed").sendDelayed(),
+                served("cancel", SENDERS, "-c:delayed")
+                        .http("POST ~/messages:cancel?name=n")
+                        .java(queue -> queue.cancel("n"))
+                        .jmx("cancel", "n"),
+                refused("send too much", Outcome.INVALID)
+                        .given("maxMessageBytes", "4")
+                        .send("12345"),
+                refused("send to a full queue", Outcome.FULL)
+                        .given("maxMessages", "1")
+                        .send("5"),
+                refused("send what would expire first", Outcome.INVALID)
+                        .given("timeToLive", "5m")
+                        .sendDelayed());
+    }
+
+    static Stream<Row> receiving() {
+        return Stream.of(
+                served("take", WORKERS, "-d:ready").http("POST ~/receive").java(RaftQueue::poll),
+                served("lease", WORKERS, "-d:ready +d:leased")
+                        .http("POST ~/lease")
+                        .java(queue -> queue.leaseAsync(WAIT).join())
+                        .sqs("ReceiveMessage", ""),
+                served("ack", WORKERS, "-b:leased")
+                        .http("POST ~/deliveries/$receipt/ack")
+                        .http("POST ~/deliveries:ack {'receipts':['$receipt']}")
+                        .settle(Settlement.ack())
+                        .sqsAndBatch("DeleteMessage", "'ReceiptHandle':'$receipt'"),
+                served("ack and send", ADMINS, "-b:leased +5:ready").ackAndSend("$queue"),
+                served("ack and send to another team", OPS, "-b:leased").ackAndSend("payroll"),
+                served("nack", WORKERS, "-b:leased +b:ready")
+                        .http("POST ~/deliveries/$receipt/nack?delay=0")
+                        .settle(Settlement.nack(Duration.ZERO, null))
+                        .sqsAndBatch("ChangeMessageVisibility", "'ReceiptHandle':'$receipt','VisibilityTimeout':0"),
+                served("release a delivery", WORKERS, "-b:leased +b:ready")
+                        .http("POST ~/deliveries/$receipt/release")
+                        .settle(Settlement.release()),
+                served("reject", WORKERS, "-b:leased +b:dead")
+                        .http("POST ~/deliveries/$receipt/reject?reason=no")
+                        .settle(Settlement.reject("no")),
+                served("extend an expired lease", WORKERS, "-b:ready +b:leased")
+                        .given(SameAccessEverywhereTest::endLease)
+                        .http("POST ~/deliveries/$receipt/extend?lease=2h")
+                        .settle(Settlement.extend(Duration.ofHours(2)))
+                        .sqsAndBatch("ChangeMessageVisibility", "'ReceiptHandle':'$receipt','VisibilityTimeout':7200"),
+                refused("lease for too long", Outcome.INVALID)
+                        .http("POST ~/lease?lease=13h")
+                        .java(queue ->
+                                queue.leaseAsync(1, WAIT, Duration.ofHours(13)).join())
+                        .sqs("ReceiveMessage", "'VisibilityTimeout':46800"));
+    }
+
+    private static void endLease(Subject subject) {
+        NodeInternals.of(server.node)
+                .rawQueues()
+                .setLease(subject.name, List.of(subject.receipt), Duration.ZERO, RawQueues.Accept.LATEST)
+                .join();
+    }
+
+    static Stream<Row> managing() {
+        return Stream.of(
+                served("purge", ADMINS, "-c:delayed -d:ready")
+                        .http("DELETE ~/messages")
+                        .java(RaftQueue::purge)
+                        .jmx("purge")
+                        .sqs("PurgeQueue", ""),
+                served("delete dead letters", ADMINS, "-a:dead")
+                        .http("DELETE ~/messages?state=dead")
+                        .http("POST ~/dead-letters:delete?ids=#a")
+                        .java(queue -> queue.deadLetters().purge())
+                        .javaWith((queue, subject) -> queue.deadLetters().delete(subject.id('a')))
+                        .jmx("purgeDead"),
+                served("delete a message", ADMINS, "-d:ready")
+                        .http("DELETE ~/messages/#d")
+                        .javaWith((queue, subject) -> queue.delete(subject.id('d')))
+                        .jmx("delete", 'd'),
+                served("requeue", ADMINS, "-a:dead +a:ready")
+                        .http("POST ~/messages:requeue?id=#a")
+                        .http("POST ~/dead-letters:requeue?ids=#a")
+                        .javaWith((queue, subject) -> queue.deadLetters().requeue(subject.id('a')))
+                        .java(queue -> queue.deadLetters().requeueFirst(9))
+                        .jmx("requeue", 'a')
+                        .jmx("requeueAll"),
+                served("edit", ADMINS, "-a:dead +5:ready").edit("5"),
+                served("release a message", ADMINS, "-c:delayed +c:ready")
+                        .http("POST ~/messages/#c/release")
+                        .javaWith((queue, subject) -> queue.release(subject.id('c')))
+                        .jmx("release", 'c'),
+                served("delete the queue", ADMINS, "-a:dead -b:leased -c:delayed -d:ready +deleted")
+                        .http("DELETE ~")
+                        .through(
+                                "JMX deleteQueue",
+                                (client, subject) -> server.jmx(client, server.bean(null), "deleteQueue", subject.name))
+                        .sqs("DeleteQueue", ""),
+                refused("edit to too much", Outcome.INVALID)
+                        .given("maxMessageBytes", "4")
+                        .edit("12345"));
+    }
+
+    static Stream<Row> configuring() {
+        return Stream.of(
+                served("set the lease", ADMINS, "+lease=30s")
+                        .set("lease", "30s", "VisibilityTimeout", "30")
+                        .jmx("resetSetting", "lease"),
+                served("set the TTL", ADMINS, "+timeToLive=3h")
+                        .set("timeToLive", "3h", "MessageRetentionPeriod", "10800"),
+                served("set a dead-letter queue", ADMINS, "-a:dead +deadLetterQueue=shop-dead")
+                        .deadLetterQueue("shop-dead"),
+                served("set another team's dead-letter queue", OPS, "-a:dead +deadLetterQueue=payroll")
+                        .deadLetterQueue("payroll"),
+                refused("set too long a lease", Outcome.INVALID).set("lease", "13h", "VisibilityTimeout", "46800"),
+                refused("set an unknown setting", Outcome.INVALID).set("color", "red", "Color", "red"),
+                refused("set a delay beyond the TTL", Outcome.INVALID)
+                        .given("timeToLive", "5m")
+                        .set("delay", "10m", "DelaySeconds", "600"),
+                refused("set a missing dead-letter queue", Outcome.INVALID).deadLetterQueue("missing"),
+                refused("set a FIFO dead-letter queue", Outcome.INVALID).deadLetterQueue("shop.fifo"),
+                refused("set the queue as its own dead-letter queue", Outcome.INVALID)
+                        .deadLetterQueue("$queue"));
+    }
+
+    static Stream<Row> rows() {
+        return Stream.of(sending(), receiving(), managing(), configuring()).flatMap(rows -> rows);
     }
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException, InterruptedException {
-        Path file = Files.createFile(directory.resolve("access.txt"));
-        for (String line : List.of("reader browse", "sender send,browse", "shop admin shop*", "ops admin")) {
-            List<String> words = List.of(line.split(" "));
-            TOKENS.put(words.get(0), AccessFile.addToken(file, words.get(0), words.subList(1, words.size())));
-        }
-        access = new CurrentAccess(file).list();
-        node = RaftNode.temporary();
-        node.awaitReady(WAIT);
-        beans = NodeBeans.register(node);
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").access(file).start();
-        Stream.of("shop-dead", "payroll")
-                .forEach(name -> node.queue(name, PayloadCodec.string()).configure(settings -> settings));
+        var grants = new LinkedHashMap<>(GRANTS);
+        grants.put("shop-only", "admin shop*");
+        server = new EveryInterface(directory, grants);
+        Stream.of("shop-dead", "payroll").forEach(name -> local(name).configure(settings -> settings));
+        assertThat(server.http("ops", "PUT /queues/shop.fifo {\"fifo\":true}")).isEqualTo(Outcome.SERVED);
     }
 
     @AfterAll
     static void stop() {
-        http.close();
-        beans.close();
-        node.close();
+        server.close();
+    }
+
+    private static RaftQueue<String> local(String name) {
+        return server.node.queue(name, PayloadCodec.string());
     }
 
     @ParameterizedTest
-    @MethodSource("cases")
-    void everyInterfaceAgrees(Case operation) throws Exception {
-        for (String through : List.of("HTTP", "Java", "JMX", "SQS")) {
-            if (through.equals("SQS") && operation.sqs() == null) {
-                continue;
+    @MethodSource("rows")
+    void everyInterfaceAgrees(Row row) throws Exception {
+        for (var call : row.calls.entrySet()) {
+            for (String client : row.outcome == Outcome.SERVED ? GRANTS.keySet() : row.allowed) {
+                var subject = new Subject();
+                row.preparation.accept(subject);
+                Set<String> before = subject.facts();
+                boolean allowed = row.allowed.contains(client);
+                String description = client + " through " + call.getKey();
+
+                assertThat(call.getValue().make(client, subject))
+                        .as(description)
+                        .isEqualTo(allowed ? row.outcome : Outcome.DENIED);
+
+                await().atMost(WAIT)
+                        .pollDelay(Duration.ZERO)
+                        .untilAsserted(() -> assertThat(subject.changesSince(before))
+                                .as(description)
+                                .isEqualTo(allowed ? row.changes : ""));
             }
-            RaftQueue<String> queue = newQueue();
-            for (String client : TOKENS.keySet()) {
-                boolean allowed = operation.allowed().contains(client);
-                assertThat(perform(operation, through, client, queue.name()))
-                        .as("%s is served through %s", client, through)
-                        .isEqualTo(allowed);
-                long unused = queue.size();
-                assertThat(operation.effect().test(node.queueStats(queue.name())))
-                        .as("the effect for %s through %s", client, through)
-                        .isEqualTo(allowed);
-                if (allowed) {
-                    break;
+        }
+    }
+
+    @Test
+    void everyChangingRouteAndBeanOperationOfAQueueHasARow() throws Exception {
+        List<String> forms = rows().flatMap(row -> row.calls.keySet().stream()).toList();
+        for (var operation : ManagementFactory.getPlatformMBeanServer()
+                .getMBeanInfo(server.bean("payroll"))
+                .getOperations()) {
+            if (operation.getImpact() != MBeanOperationInfo.INFO) {
+                assertThat(forms).contains("JMX " + operation.getName());
+            }
+        }
+        var document = new ObjectMapper()
+                .readTree(server.response("ops", "GET /openapi.json").body());
+        for (var path : document.get("paths").properties()) {
+            for (String method : List.of("POST", "PUT", "DELETE")) {
+                if (path.getKey().startsWith("/queues/") && path.getValue().has(method.toLowerCase(Locale.ROOT))) {
+                    String pattern = method + " " + path.getKey().replaceAll("\\{\\w+}", "[^/]+") + "([? ].*)?";
+                    assertThat(forms).as(pattern).anyMatch(form -> form.matches(pattern));
                 }
             }
         }
@@ -202,137 +468,21 @@ class SameAccessEverywhereTest {
 
     @Test
     void movedDeadLettersNeedTheRoleForBothQueues() throws Exception {
-        RaftQueue<String> queue = newQueue();
+        RaftQueue<String> queue = new Subject().queue;
         queue.configure(settings -> settings.deadLetterQueue("payroll"));
-        await().atMost(WAIT).until(() -> queue.deadLetters().size() == 0);
+        await().atMost(WAIT).until(() -> server.node.queueStats(queue.name()).dead() == 0);
         String path = "/queues/" + queue.name();
 
-        for (String route : List.of("/errors?", "/messages:search?")) {
-            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("shop"))))
-                    .isFalse();
-            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("reader"))))
-                    .isTrue();
+        for (String route : List.of("/errors?moved=true", "/messages:search?moved=true")) {
+            assertThat(server.http("shop-only", "GET " + path + route)).isEqualTo(Outcome.DENIED);
+            assertThat(server.http("reader", "GET " + path + route)).isEqualTo(Outcome.SERVED);
         }
-        for (String route : List.of("/redrives?all=true&", "/dead-letters:delete?all=true&", "/dead/1/requeue?")) {
-            var body = HttpRequest.BodyPublishers.ofString(route.startsWith("/dead/") ? "edited" : "");
-            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("shop"))
-                            .POST(body)))
-                    .isFalse();
+        for (String route : List.of(
+                "/redrives?all=true&moved=true",
+                "/dead-letters:delete?all=true&moved=true",
+                "/dead/1/requeue?moved=true edited")) {
+            assertThat(server.http("shop", "POST " + path + route)).isEqualTo(Outcome.DENIED);
         }
-        assertThat(HTTP.send(request("/overview", TOKENS.get("shop")).build(), HttpResponse.BodyHandlers.ofString())
-                        .body())
-                .doesNotContain("payroll");
-    }
-
-    private static RaftQueue<String> newQueue() {
-        RaftQueue<String> queue = node.queue("shop" + queues++, PayloadCodec.string());
-        queue.send("dead");
-        queue.leaseAsync(WAIT).join().reject("no");
-        queue.send("delayed", SendOptions.none().name("n").delay(Duration.ofHours(1)));
-        queue.send("ready");
-        return queue;
-    }
-
-    /** Returns false if access is denied. */
-    private static boolean perform(Case operation, String through, String client, String queue) throws Exception {
-        String token = TOKENS.get(client);
-        switch (through) {
-            case "HTTP" -> {
-                String[] parts = (operation.rest() + " ").split(" ", 3);
-                return isServed(request("/queues/" + queue + parts[1], token)
-                        .method(parts[0], HttpRequest.BodyPublishers.ofString(parts[2].strip())));
-            }
-            case "SQS" -> {
-                String[] parts = operation.sqs().split(" ", 2);
-                String body =
-                        "{\"QueueUrl\":\"http://" + http.address() + "/000000000000/" + queue + "\"" + parts[1] + "}";
-                return isServed(signed(token, "AmazonSQS." + parts[0], body)
-                        .header("Content-Type", "application/x-amz-json-1.0")
-                        .POST(HttpRequest.BodyPublishers.ofString(body)));
-            }
-            case "Java" -> {
-                try (RaftQueueClient remote = RaftQueueClient.builder()
-                        .to(http.address())
-                        .token(token)
-                        .open()) {
-                    operation.java().accept(remote.queue(queue, PayloadCodec.string()));
-                    return true;
-                } catch (NotAllowedException denied) {
-                    return false;
-                }
-            }
-            default -> {
-                return invoke(operation.jmx(), token, queue);
-            }
-        }
-    }
-
-    private static HttpRequest.Builder request(String path, String token) {
-        return HttpRequest.newBuilder(URI.create("http://" + http.address() + path))
-                .version(HttpClient.Version.HTTP_1_1)
-                .header("Authorization", "Bearer " + token);
-    }
-
-    /** Signs a request of the SQS protocol with AWS Signature Version 4. */
-    private static HttpRequest.Builder signed(String token, String target, String body)
-            throws NoSuchAlgorithmException {
-        String time = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").format(ZonedDateTime.now(ZoneOffset.UTC));
-        String scope = time.substring(0, 8) + "/us-east-1/sqs/aws4_request";
-        String headers = "host;x-amz-date;x-amz-target";
-        String canonical = String.join(
-                "\n",
-                "POST",
-                "/",
-                "",
-                "host:" + http.address(),
-                "x-amz-date:" + time,
-                "x-amz-target:" + target,
-                "",
-                headers,
-                sha256(body));
-        byte[] key = ("AWS4" + token).getBytes(StandardCharsets.UTF_8);
-        for (String part : scope.split("/", -1)) {
-            key = AccessKey.hmac(key, part);
-        }
-        byte[] signature = AccessKey.hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, sha256(canonical)));
-        return request("/", token)
-                .setHeader(
-                        "Authorization",
-                        "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s"
-                                .formatted(
-                                        AccessKey.of(token),
-                                        scope,
-                                        headers,
-                                        HexFormat.of().formatHex(signature)))
-                .header("X-Amz-Date", time)
-                .header("X-Amz-Target", target);
-    }
-
-    private static String sha256(String text) throws NoSuchAlgorithmException {
-        return HexFormat.of()
-                .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-    }
-
-    private static boolean isServed(HttpRequest.Builder request) throws IOException, InterruptedException {
-        HttpResponse<String> response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-        assertThat(response.statusCode()).as(response.body()).isIn(200, 204, 403);
-        return response.statusCode() != 403;
-    }
-
-    private static boolean invoke(List<Object> call, String token, String queue) throws Exception {
-        MBeanServer all = ManagementFactory.getPlatformMBeanServer();
-        var name = new ObjectName("io.raftqueue:type=Queue,node=" + node.id() + ",name=" + queue);
-        await().atMost(WAIT).until(() -> all.isRegistered(name));
-        List<Object> arguments = call.subList(1, call.size());
-        String[] types = arguments.stream()
-                .map(argument -> argument instanceof Long ? "long" : String.class.getName())
-                .toArray(String[]::new);
-        try {
-            GuardedBeans.of(all, () -> access, access.client(token), "here")
-                    .invoke(name, (String) call.get(0), arguments.toArray(), types);
-            return true;
-        } catch (SecurityException denied) {
-            return false;
-        }
+        assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll");
     }
 }

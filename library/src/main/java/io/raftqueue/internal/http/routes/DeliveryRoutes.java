@@ -1,7 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.RECEIVE;
-
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.raftqueue.DeadLetters;
@@ -52,19 +50,19 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     private static final Duration RELEASE_TIMEOUT = TimeLimits.MAX_LEASE;
 
     void addTo(RestRoutes routes) {
-        routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(RECEIVE), this::lease);
+        routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(Operation.RECEIVE), this::lease);
         // The handler also checks the send role for each queue that the ack sends to.
         routes.numbered(
                 "POST",
                 "/queues/{}/deliveries/{}/ack",
-                Permission.onQueueInPath(RECEIVE),
+                Permission.onQueueInPath(Operation.RECEIVE),
                 Math.max(ACK_BYTES, routes.bodyLimit()),
                 this::ack);
         addSettleRoute(routes, "nack", DeliveryRoutes::nack, "delay", "error");
         addSettleRoute(routes, "release", call -> Settlement.release());
         addSettleRoute(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
         addSettleRoute(routes, "extend", DeliveryRoutes::extend, "lease");
-        routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(RECEIVE), this::ackAll);
+        routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(Operation.RECEIVE), this::ackAll);
         routes.numbered(
                 "POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(Operation.MANAGE), this::requeue);
         routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
@@ -141,11 +139,12 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private void addSettleRoute(
             RestRoutes routes, String verb, Function<Call, Settlement> settlement, String... parameters) {
-        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(RECEIVE), call -> {
-            Duration timeout = TimeParameters.timeout(call, parameters);
-            Unsupported.rejectBody(call);
-            return settle(call, timeout, settlement.apply(call));
-        });
+        routes.numbered(
+                "POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(Operation.RECEIVE), call -> {
+                    Duration timeout = TimeParameters.timeout(call, parameters);
+                    Unsupported.rejectBody(call);
+                    return settle(call, timeout, settlement.apply(call));
+                });
     }
 
     private CompletableFuture<Response> settle(Call call, Duration timeout, Settlement settlement) {

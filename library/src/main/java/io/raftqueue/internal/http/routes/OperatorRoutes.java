@@ -1,7 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.BROWSE;
-
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
@@ -34,7 +32,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
                 this::requeueEdited);
         routes.numbered(
                 "POST", "/queues/{}/messages/{}/release", Permission.onQueueInPath(Operation.MANAGE), this::release);
-        routes.read("/queues/{}/consumers", Permission.onQueueInPath(BROWSE), this::consumers);
+        routes.read("/queues/{}/consumers", Permission.onQueueInPath(Operation.BROWSE), this::consumers);
     }
 
     private CompletableFuture<Response> requeueEdited(Call call) {

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
-import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
@@ -60,12 +59,12 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
 
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
-        routes.read("/queues/{}", Permission.onQueueInPath(BROWSE), this::show);
+        routes.read("/queues/{}", Permission.onQueueInPath(Operation.BROWSE), this::show);
         routes.on("PUT", "/queues/{}", Permission.onQueueInPath(Operation.CONFIGURE), this::configure);
         routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
         new SendRoutes(node, this).addTo(routes);
-        routes.on("POST", "/queues/{}/receive", Permission.onQueueInPath(RECEIVE), this::receive);
-        routes.read("/queues/{}/messages", Permission.onQueueInPath(BROWSE), this::browse);
+        routes.on("POST", "/queues/{}/receive", Permission.onQueueInPath(Operation.RECEIVE), this::receive);
+        routes.read("/queues/{}/messages", Permission.onQueueInPath(Operation.BROWSE), this::browse);
         routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(Operation.MANAGE), this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
         new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);

@@ -1,7 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.BROWSE;
-
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
@@ -40,10 +38,10 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
 
     void addTo(RestRoutes routes) {
 
-        routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(BROWSE), this::get);
-        routes.read("/queues/{}/messages:find", Permission.onQueueInPath(BROWSE), this::find);
-        routes.read("/queues/{}/messages:search", Permission.onQueueInPath(BROWSE), this::search);
-        routes.read("/queues/{}/errors", Permission.onQueueInPath(BROWSE), this::errors);
+        routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(Operation.BROWSE), this::get);
+        routes.read("/queues/{}/messages:find", Permission.onQueueInPath(Operation.BROWSE), this::find);
+        routes.read("/queues/{}/messages:search", Permission.onQueueInPath(Operation.BROWSE), this::search);
+        routes.read("/queues/{}/errors", Permission.onQueueInPath(Operation.BROWSE), this::errors);
         routes.on(
                 "POST",
                 "/queues/{}/dead-letters:requeue",

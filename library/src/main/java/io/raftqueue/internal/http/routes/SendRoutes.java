@@ -10,6 +10,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -40,12 +41,17 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
 
     void addTo(RestRoutes routes) {
         int batchLimit = Math.max(BATCH_BYTES, routes.bodyLimit());
-        routes.numbered("POST", "/queues/{}/messages", Permission.onQueueInPath(SEND), this::send);
-        routes.numbered("POST", "/queues/{}/messages:batch", Permission.onQueueInPath(SEND), batchLimit, this::sendAll);
+        routes.numbered("POST", "/queues/{}/messages", Permission.onQueueInPath(Operation.SEND), this::send);
+        routes.numbered(
+                "POST",
+                "/queues/{}/messages:batch",
+                Permission.onQueueInPath(Operation.SEND),
+                batchLimit,
+                this::sendAll);
         // The handler checks the send role for each queue.
         routes.numbered("POST", "/messages", Permission.onAnyQueue(SEND), batchLimit, this::sendToSeveral);
         // A client that may send can also replace a message of any name, so cancelling needs no further role.
-        routes.numbered("POST", "/queues/{}/messages:cancel", Permission.onQueueInPath(SEND), this::cancel);
+        routes.numbered("POST", "/queues/{}/messages:cancel", Permission.onQueueInPath(Operation.SEND), this::cancel);
     }
 
     /** False during a rolling upgrade, when keyed sends must still work but cannot tell a duplicate. */
