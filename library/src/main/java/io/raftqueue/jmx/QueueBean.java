@@ -12,6 +12,7 @@ import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -302,6 +303,15 @@ final class QueueBean implements QueueMXBean {
         change(setting, setting.defaultText());
         return name + " of queue " + this.name + " is " + (setting.optional() ? "unset" : setting.defaultText())
                 + " now, on all members";
+    }
+
+    @Override
+    public String extendTimeToLive(String timeToLive) {
+        String checked = QueueSetting.named("timeToLive").checked(timeToLive.trim());
+        return PlainErrors.call(() -> {
+            queue().extendTimeToLive(Objects.requireNonNull(TimeText.parse(checked)));
+            return "timeToLive of queue " + name + " is " + checked + " now, also for its stored messages";
+        });
     }
 
     private void change(QueueSetting setting, String value) {

@@ -194,6 +194,16 @@ public interface QueueMXBean {
     }
 
     /**
+     * Raises the setting {@code timeToLive}, also for the stored messages, like {@link io.raftqueue.RaftQueue#extendTimeToLive}.
+     *
+     * @since 0.4.0
+     */
+    @Description("Raises timeToLive on all members, also for the stored messages that have none of their own")
+    default String extendTimeToLive(@Description("A duration such as 14d, or 0 for no limit") String timeToLive) {
+        throw new UnsupportedOperationException("extendTimeToLive");
+    }
+
+    /**
      * Finds a message by its name.
      *
      * @since 0.3.0

@@ -468,4 +468,17 @@ class NodeBeansTest {
                     .isFalse();
         }
     }
+
+    @Test
+    void extendedTimeToLiveSavesStoredMessages() throws Exception {
+        lone.queue().changeSettings(Map.of("timeToLive", "1h"));
+        lone.queue().send("a");
+        await().until(() -> names().contains(ORDERS));
+        assertThatThrownBy(() -> invoke(ORDERS, "extendTimeToLive", "long")).hasMessageContaining("timeToLive");
+
+        invoke(ORDERS, "extendTimeToLive", " 3h");
+
+        lone.replica.advanceTime(Duration.ofHours(2));
+        assertThat(lone.queue().poll()).isEqualTo("a");
+    }
 }

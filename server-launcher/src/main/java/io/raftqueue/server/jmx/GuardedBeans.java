@@ -217,7 +217,7 @@ final class GuardedBeans implements InvocationHandler {
             return;
         }
         Operation operation = switch (method) {
-            case "changeSetting", "resetSetting" -> Operation.CONFIGURE;
+            case "changeSetting", "resetSetting", "extendTimeToLive" -> Operation.CONFIGURE;
             case "cancel" -> Operation.SEND;
             default -> Operation.MANAGE;
         };

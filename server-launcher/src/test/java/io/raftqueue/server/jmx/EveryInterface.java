@@ -97,10 +97,14 @@ final class EveryInterface implements AutoCloseable {
     }
 
     Outcome sqs(String client, String action, String body) throws Exception {
+        return outcome(sqsResponse(client, action, body));
+    }
+
+    HttpResponse<String> sqsResponse(String client, String action, String body) throws Exception {
         HttpRequest request = signed(tokens.get(client), "AmazonSQS." + action, body)
                 .POST(HttpRequest.BodyPublishers.ofString(body))
                 .build();
-        return outcome(HTTP.send(request, HttpResponse.BodyHandlers.ofString()));
+        return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
     }
 
     private static Outcome outcome(HttpResponse<String> response) {

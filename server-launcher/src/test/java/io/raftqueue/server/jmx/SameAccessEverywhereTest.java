@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
@@ -30,11 +32,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.management.MBeanOperationInfo;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -80,6 +84,12 @@ class SameAccessEverywhereTest {
         /** IDs start at 1 only until a queue has been deleted. */
         final long firstId;
 
+        /** The queue that holds the dead letter. */
+        RaftQueue<String> holder = queue;
+
+        /** The response that started a move task, which is also the request that cancels it. */
+        String moveTask = "";
+
         Subject() {
             queue.changeSettings(Map.of("lease", "1h", "retryDelay", "1m", "timeToLive", "2h"));
             firstId = queue.sendAll(List.of("a", "b")).get(0);
@@ -87,6 +97,17 @@ class SameAccessEverywhereTest {
             receipt = queue.leaseAsync(WAIT).join().receipt();
             queue.send("c", SendOptions.none().name("n").delay(Duration.ofHours(1)));
             queue.send("d");
+        }
+
+        void moveDeadLetterTo(String target) {
+            holder = local(target);
+            holder.configure(settings -> settings);
+            queue.configure(settings -> settings.deadLetterQueue(target));
+            await().atMost(WAIT).until(() -> holder.size() == 1);
+        }
+
+        long redriveId() {
+            return queue.deadLetters().redrives().get(0).id();
         }
 
         long id(char message) {
@@ -103,7 +124,7 @@ class SameAccessEverywhereTest {
                     .replace('\'', '"');
         }
 
-        /** Returns the messages, as in "a:dead", and the settings, as in "lease=1h". */
+        /** Returns the messages, as in "a:dead", the settings, as in "lease=1h", and the ended redrives. */
         Set<String> facts() {
             Set<String> facts = new TreeSet<>();
             queue.inspect(EnumSet.allOf(MessageState.class), 0, 100)
@@ -113,6 +134,11 @@ class SameAccessEverywhereTest {
                 facts.add("deleted");
             } else {
                 queue.settings().forEach((setting, value) -> facts.add(setting + "=" + value));
+                Stream.of(queue, holder)
+                        .flatMap(each -> each.deadLetters().redrives().stream())
+                        .filter(RedriveStatus::hasEnded)
+                        .map(redrive -> "redrive=" + redrive.state().name().toLowerCase(Locale.ROOT))
+                        .forEach(facts::add);
             }
             return facts;
         }
@@ -140,7 +166,7 @@ class SameAccessEverywhereTest {
         final Outcome outcome;
         final String changes;
         final Map<String, Call> calls = new LinkedHashMap<>();
-        Consumer<Subject> preparation = subject -> {};
+        ThrowingConsumer<Subject> preparation = subject -> {};
 
         Row(String title, Set<String> allowed, Outcome outcome, String changes) {
             this.title = title;
@@ -149,7 +175,7 @@ class SameAccessEverywhereTest {
             this.changes = changes;
         }
 
-        Row given(Consumer<Subject> step) {
+        Row given(ThrowingConsumer<Subject> step) {
             preparation = step;
             return this;
         }
@@ -249,6 +275,27 @@ class SameAccessEverywhereTest {
                     .javaWith((queue, subject) -> queue.changeSettings(Map.of(setting, subject.fill(value))))
                     .jmx("changeSetting", setting, " " + value)
                     .sqs("SetQueueAttributes", "'Attributes':{'" + attribute + "':'" + sqsValue + "'}");
+        }
+
+        Row extendTimeToLive(int hours) {
+            return http("PUT ~?extendWaiting=true {'timeToLive':'" + hours + "h'}")
+                    .java(queue -> queue.extendTimeToLive(Duration.ofHours(hours)))
+                    .jmx("extendTimeToLive", hours + "h");
+        }
+
+        /** @param target null for the origin */
+        Row redrive(String holder, @Nullable String target) {
+            return given(subject -> subject.moveDeadLetterTo(subject.fill(holder)))
+                    .http("POST ~/redrives?all=true" + (target == null ? "" : "&to=" + target))
+                    .javaWith((queue, subject) -> queue.deadLetters()
+                            .redrive(
+                                    target == null
+                                            ? RedriveOptions.all()
+                                            : RedriveOptions.all().to(subject.fill(target))))
+                    .sqs(
+                            "StartMessageMoveTask",
+                            "'SourceArn':'" + ARN + holder
+                                    + (target == null ? "'" : "','DestinationArn':'" + ARN + target + "'"));
         }
 
         Row deadLetterQueue(String target) {
@@ -376,13 +423,57 @@ class SameAccessEverywhereTest {
                         .edit("12345"));
     }
 
+    static Stream<Row> redriving() {
+        return Stream.of(
+                served("redrive in place", ADMINS, "-a:dead +a:ready +redrive=completed")
+                        .http("POST ~/redrives?ids=#a")
+                        .java(queue -> queue.deadLetters().redrive(RedriveOptions.all())),
+                served("redrive from a dead-letter queue", ADMINS, "+a:ready +redrive=completed")
+                        .redrive("$queue-dead", null),
+                served("redrive from another team's queue", OPS, "+a:ready +redrive=completed")
+                        .redrive("hr-$queue", null),
+                served("redrive to another queue", ADMINS, "+redrive=completed").redrive("$queue-dead", "shop-dead"),
+                served("redrive to another team's queue", OPS, "+redrive=completed")
+                        .redrive("$queue-dead", "payroll"),
+                refused("redrive to a missing queue", Outcome.INVALID).redrive("$queue-dead", "missing"),
+                refused("redrive to a FIFO queue", Outcome.INVALID).redrive("$queue-dead", "shop.fifo"),
+                refused("redrive into the dead-letter queue", Outcome.INVALID).redrive("$queue-dead", "$queue-dead"),
+                served("cancel a redrive", ADMINS, "+redrive=cancelled")
+                        .given(SameAccessEverywhereTest::startMoveTaskToAFullQueue)
+                        .through(
+                                "POST /queues/$queue/redrives/ID/cancel",
+                                (client, subject) -> server.http(
+                                        client,
+                                        subject.fill(
+                                                "POST /queues/$queue/redrives/" + subject.redriveId() + "/cancel")))
+                        .javaWith((queue, subject) -> queue.deadLetters().cancelRedrive(subject.redriveId()))
+                        .through(
+                                "SQS",
+                                (client, subject) -> server.sqs(client, "CancelMessageMoveTask", subject.moveTask)));
+    }
+
+    private static void startMoveTaskToAFullQueue(Subject subject) throws Exception {
+        RaftQueue<String> source = local(subject.name + "-source");
+        source.changeSettings(Map.of("deadLetterQueue", subject.name, "maxMessages", "1"));
+        source.send("x");
+        subject.moveTask = server.sqsResponse(
+                        "ops",
+                        "StartMessageMoveTask",
+                        subject.fill("{'SourceArn':'" + ARN + "$queue','DestinationArn':'" + ARN + "$queue-source'}"))
+                .body();
+    }
+
     static Stream<Row> configuring() {
         return Stream.of(
+                served("extend the TTL", ADMINS, "+timeToLive=3h")
+                        .extendTimeToLive(3)
+                        .sqs("SetQueueAttributes", "'Attributes':{'MessageRetentionPeriod':'10800'}"),
+                refused("extend to a shorter TTL", Outcome.INVALID).extendTimeToLive(1),
                 served("set the lease", ADMINS, "+lease=30s")
                         .set("lease", "30s", "VisibilityTimeout", "30")
                         .jmx("resetSetting", "lease"),
-                served("set the TTL", ADMINS, "+timeToLive=3h")
-                        .set("timeToLive", "3h", "MessageRetentionPeriod", "10800"),
+                served("shorten the TTL", ADMINS, "+timeToLive=1h")
+                        .set("timeToLive", "1h", "MessageRetentionPeriod", "3600"),
                 served("set a dead-letter queue", ADMINS, "-a:dead +deadLetterQueue=shop-dead")
                         .deadLetterQueue("shop-dead"),
                 served("set another team's dead-letter queue", OPS, "-a:dead +deadLetterQueue=payroll")
@@ -399,7 +490,8 @@ class SameAccessEverywhereTest {
     }
 
     static Stream<Row> rows() {
-        return Stream.of(sending(), receiving(), managing(), configuring()).flatMap(rows -> rows);
+        return Stream.of(sending(), receiving(), managing(), redriving(), configuring())
+                .flatMap(rows -> rows);
     }
 
     @BeforeAll
@@ -422,7 +514,7 @@ class SameAccessEverywhereTest {
 
     @ParameterizedTest
     @MethodSource("rows")
-    void everyInterfaceAgrees(Row row) throws Exception {
+    void everyInterfaceAgrees(Row row) throws Throwable {
         for (var call : row.calls.entrySet()) {
             for (String client : row.outcome == Outcome.SERVED ? GRANTS.keySet() : row.allowed) {
                 var subject = new Subject();

@@ -44,12 +44,8 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue, b
         return new Permission(role, Scope.ANY_QUEUE, "");
     }
 
-    public static Permission onQueueInPath(ClientRole role) {
-        return new Permission(role, Scope.QUEUE_IN_PATH, "");
-    }
-
     public static Permission onQueueInPath(Operation operation) {
-        return onQueueInPath(operation.role());
+        return new Permission(operation.role(), Scope.QUEUE_IN_PATH, "");
     }
 
     public static Permission onQueue(ClientRole role, String queue) {
