@@ -212,6 +212,9 @@ final class ReplicatedRawQueues implements RawQueues {
 
     @Override
     public CompletableFuture<List<Settled>> ack(String queue, List<String> receipts, Accept accept) {
+        if (accept == Accept.UNEXPIRED) {
+            return settle(receipts, (uid, deliveries) -> new DeliveryCommand.AckLeased(queue, uid, deliveries));
+        }
         return settle(
                 receipts,
                 (uid, deliveries) -> acceptsAny(accept)

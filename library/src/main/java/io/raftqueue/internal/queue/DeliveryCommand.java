@@ -23,7 +23,7 @@ public sealed interface DeliveryCommand extends Command {
      * recreated.
      */
     sealed interface SettleCommand extends DeliveryCommand
-            permits Ack, Nack, Extend, SettleAnyDelivery, SendingCommand.AckAndSend {
+            permits Ack, AckLeased, Nack, Extend, SettleAnyDelivery, SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();
@@ -433,6 +433,32 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public Result settle(QueueData queue, BatchContext batch) {
             return batch.deliveries.extend(queue, this);
+        }
+    }
+
+    /** Like {@link Ack}, but a delivery whose lease has expired is stale, as in an SQS FIFO queue. */
+    record AckLeased(String queue, long queueUid, List<Delivery> deliveries) implements SettleCommand {
+        public AckLeased {
+            deliveries = checked(queue, deliveries);
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.ACK_LEASED;
+        }
+
+        @Override
+        public void writeNumbers(LongConsumer out) {
+            writeDeliveries(queueUid, deliveries, out);
+        }
+
+        static Command read(String queue, WireReader in, Bodies bodies) {
+            return new AckLeased(queue, CommandCodec.readUid(in), readDeliveries(in));
+        }
+
+        @Override
+        public Result settle(QueueData queue, BatchContext batch) {
+            return batch.deliveries.ackLeased(queue, deliveries);
         }
     }
 

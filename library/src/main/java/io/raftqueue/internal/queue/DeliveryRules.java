@@ -169,7 +169,7 @@ final class DeliveryRules {
                 take.max(),
                 take.maxBytes(),
                 take.multiRun(),
-                false,
+                Integer.MAX_VALUE,
                 null,
                 run -> parts.add(queue.take(run, batch)));
         return parts.isEmpty() ? queue.emptyTake() : Result.Runs.of(parts);
@@ -180,7 +180,7 @@ final class DeliveryRules {
         int max = Math.min(lease.max(), freeLeases(queue));
         LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease.pipelining(), time) : null;
         List<List<TrackedMessage>> fetched = new ArrayList<>(1);
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.forWorker(), inRuns, run -> {
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), mixesFrom(lease), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
             fetched.add(messages);
             if (inRuns == null || inRuns.add(messages)) {
@@ -223,7 +223,7 @@ final class DeliveryRules {
      * Passes runs from the head to {@code remove}, within the limits of the command and the queue. All have the same
      * delivery count, so that a message that has failed before does not share a batch with new ones.
      *
-     * @param mixesRedeliveries whether the counts of messages that have failed before may differ
+     * @param mixesFrom the exception: the delivery count from which counts may differ
      * @param inRuns selects the messages of a pipelined lease; otherwise null
      */
     private void fetch(
@@ -231,7 +231,7 @@ final class DeliveryRules {
             int max,
             long maxBytes,
             boolean multiRun,
-            boolean mixesRedeliveries,
+            int mixesFrom,
             @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
         TokenBucket rateLimit = queue.rateLimit();
@@ -245,12 +245,12 @@ final class DeliveryRules {
         for (int runs = 0; mayDeliver(queue) && messagesLeft > 0; runs++) {
             HeadRun run = inRuns == null ? null : inRuns.continuation();
             long room = maxBytes == 0 ? Long.MAX_VALUE : bytesLeft;
-            if (run == null || !mayFollow(run, deliveries, mixesRedeliveries, room)) {
+            if (run == null || !mayFollow(run, deliveries, mixesFrom, room)) {
                 run = inRuns == null
                         ? queue.headRun(messagesLeft, bytesLeft, time)
                         : inRuns.head(messagesLeft, bytesLeft);
             }
-            if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesRedeliveries, room))) {
+            if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesFrom, room))) {
                 return;
             }
             deliveries = run.deliveries();
@@ -269,8 +269,16 @@ final class DeliveryRules {
         }
     }
 
-    private static boolean mayFollow(HeadRun run, int deliveries, boolean mixesRedeliveries, long room) {
-        boolean alike = run.deliveries() == deliveries || (mixesRedeliveries && run.deliveries() > 0 && deliveries > 0);
+    /** Only SQS asks for the time of the first delivery. It has no backoff, so a failing group would fill every receive alone. */
+    private static int mixesFrom(DeliveryCommand.Lease lease) {
+        if (lease.forWorker()) {
+            return 1;
+        }
+        return lease.pipelining().isEnabled() && lease.epochMillis() > 0 ? 0 : Integer.MAX_VALUE;
+    }
+
+    private static boolean mayFollow(HeadRun run, int deliveries, int mixesFrom, long room) {
+        boolean alike = run.deliveries() == deliveries || Math.min(run.deliveries(), deliveries) >= mixesFrom;
         return alike && run.maxBytes() <= room;
     }
 
@@ -376,6 +384,13 @@ final class DeliveryRules {
             return true;
         }
         return queue.tracked.find(delivery.id()) == null && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
+    }
+
+    Result ackLeased(QueueData queue, List<Delivery> deliveries) {
+        return settle(deliveries, delivery -> {
+            TrackedMessage message = find(queue, delivery);
+            return (message == null || message.state == StoredState.LEASED) && ack(queue, delivery);
+        });
     }
 
     /** See {@link DeliveryCommand.SettleAnyDelivery}. */

@@ -105,6 +105,8 @@ public interface RawQueues {
     /** Which receipts of a message are accepted. */
     enum Accept {
         LATEST,
+        /** Only the latest, and for an ack only until its lease expires. Needs level 8. */
+        UNEXPIRED,
         /** See {@link io.raftqueue.internal.queue.DeliveryCommand.SettleAnyDelivery}. Before level 8, only the latest. */
         ANY
     }

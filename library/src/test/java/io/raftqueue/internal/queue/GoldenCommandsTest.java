@@ -181,6 +181,7 @@ class GoldenCommandsTest {
         batches.put(
                 "settle-any-delivery",
                 batch(8, new DeliveryCommand.SettleAnyDelivery("orders", 5, List.of(new Delivery(300, 77)), -1)));
+        batches.put("ack-leased", batch(8, new DeliveryCommand.AckLeased("orders", 5, List.of(new Delivery(300, 77)))));
         batches.put("extend-expiry", batch(8, new ExtendExpiry("orders", 60_000, 120_000, 5)));
         batches.put(
                 "lease-with-order",

@@ -760,6 +760,11 @@ final class ReferenceModel {
             return lease(queue, lease);
         } else if (command instanceof DeliveryCommand.Ack ack) {
             return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> ack(queue, delivery));
+        } else if (command instanceof DeliveryCommand.AckLeased ack) {
+            return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> {
+                Message message = queue.messages.get(delivery.id());
+                return (message == null || message.state == StoredState.LEASED) && ack(queue, delivery);
+            });
         } else if (command instanceof DeliveryCommand.SettleAnyDelivery any) {
             return settle(queue, any.queueUid(), any.deliveries(), delivery -> settleAny(queue, any, delivery));
         } else if (command instanceof ExtendExpiry extension) {
@@ -1329,7 +1334,7 @@ final class ReferenceModel {
             long max,
             long maxBytes,
             boolean multiRun,
-            boolean forWorker,
+            int mixesFrom,
             Pipelining pipelining,
             Function<List<Message>, Result> deliver) {
         List<Result> parts = new ArrayList<>();
@@ -1344,7 +1349,7 @@ final class ReferenceModel {
                 Message next = continuation(queue, delivered, pipelining.runLength());
                 boolean fits = next != null
                         && next.content.size() <= bytesLeft
-                        && (forWorker ? Math.min(1, next.deliveries) : next.deliveries) == deliveries;
+                        && Math.min(mixesFrom, next.deliveries) == deliveries;
                 run = fits ? List.of(next) : startOfRun(run, delivered, pipelining.sequential());
             }
             bytesLeft -=
@@ -1352,7 +1357,7 @@ final class ReferenceModel {
             if (run.isEmpty()) {
                 break;
             }
-            int kind = forWorker ? Math.min(1, run.get(0).deliveries) : run.get(0).deliveries;
+            int kind = Math.min(mixesFrom, run.get(0).deliveries);
             if (!parts.isEmpty() && (bytesLeft < 0 || kind != deliveries)) {
                 break;
             }
@@ -1392,15 +1397,16 @@ final class ReferenceModel {
     }
 
     private Result take(ModelQueue queue, Command.Take take) {
-        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, Pipelining.NONE, run -> {
-            run.forEach(message -> {
-                queue.messages.remove(message.id);
-                queue.returnable.put(message.id, message);
-            });
-            queue.taken += run.size();
-            Message first = run.get(0);
-            return new Result.Taken(queue.uid, first.id, run.size(), first.bodyQueue, first.body);
-        });
+        List<Result> parts =
+                fetch(queue, take.max(), take.maxBytes(), take.multiRun(), Integer.MAX_VALUE, Pipelining.NONE, run -> {
+                    run.forEach(message -> {
+                        queue.messages.remove(message.id);
+                        queue.returnable.put(message.id, message);
+                    });
+                    queue.taken += run.size();
+                    Message first = run.get(0);
+                    return new Result.Taken(queue.uid, first.id, run.size(), first.bodyQueue, first.body);
+                });
         return parts.isEmpty() ? new Result.Taken(queue.uid, queue.firstUntracked(), 0) : Result.Runs.of(parts);
     }
 
@@ -1412,7 +1418,9 @@ final class ReferenceModel {
                 Math.min(lease.max(), freeLeases(queue)),
                 lease.maxBytes(),
                 lease.multiRun(),
-                lease.forWorker(),
+                lease.forWorker()
+                        ? 1
+                        : lease.pipelining().isEnabled() && lease.epochMillis() > 0 ? 0 : Integer.MAX_VALUE,
                 lease.pipelining(),
                 run -> {
                     for (Message message : run) {

@@ -632,6 +632,9 @@ class StateModelTest {
         }
 
         private Command setLease(String queue, List<DeliveryCommand.Delivery> deliveries, long millis) {
+            if (index % 7 == 0) {
+                return new DeliveryCommand.AckLeased(queue, uid(queue), deliveries);
+            }
             return index % 3 == 0
                     ? new DeliveryCommand.Extend(queue, uid(queue), deliveries, millis, true)
                     : new DeliveryCommand.SettleAnyDelivery(

@@ -250,6 +250,7 @@ final class StateScript implements Changes {
             case "shorten" ->
                 new ShortenDelays(
                         queue, 1_000 * Long.parseLong(words[2]), 0, Long.parseLong(words[3]), Long.parseLong(words[4]));
+            case "ackleased" -> new DeliveryCommand.AckLeased(queue, uid(queue), deliveries(words[2]));
             case "settleany" ->
                 new DeliveryCommand.SettleAnyDelivery(
                         queue,

@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.spi.RawQueues.Accept;
 import io.raftqueue.internal.spi.RawQueues.Settled;
 import java.time.Duration;
@@ -98,7 +99,11 @@ final class ReceiptActions {
 
     /** If only the latest handle counted, a handler that outlasts the visibility timeout would run again without end. */
     private static Accept accepted(ReplicatedQueueStats queue) {
-        return QueueAttribute.isFifo(queue) ? Accept.LATEST : Accept.ANY;
+        if (!QueueAttribute.isFifo(queue)) {
+            return Accept.ANY;
+        }
+        // The consumers of a queue from 0.3.0 may rely on late deletes until it is switched.
+        return queue.settings().get(Setting.PIPELINED_RECEIVES) == 1 ? Accept.UNEXPIRED : Accept.LATEST;
     }
 
     /** In a standard queue, deleting with a stale receipt succeeds and changes nothing. Repeating a delete always does. */

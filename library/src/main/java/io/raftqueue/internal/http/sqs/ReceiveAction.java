@@ -7,9 +7,14 @@ import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,7 +131,9 @@ final class ReceiveAction {
             var decoder =
                     new MessageDecoder(request.latest(stats), () -> Identifiers.region(call), request.parameters());
             Response response = request.response(new Struct()
-                    .with(Field.MESSAGES, messages.stream().map(decoder::decode).toList()));
+                    .with(
+                            Field.MESSAGES,
+                            newGroupsFirst(messages).map(decoder::decode).toList()));
             fetch = null; // so that a slow client holds only the response
             call.responseMemory().shrinkTo(response.length());
             return response.onUndelivered(() -> giveBack(receipts));
@@ -134,6 +141,21 @@ final class ReceiveAction {
             giveBack(receipts);
             throw e;
         }
+    }
+
+    /** As in SQS. A consumer that stops at its first failure then still serves the healthy groups. */
+    private static Stream<Received> newGroupsFirst(List<Received> messages) {
+        Set<String> repeated = new HashSet<>();
+        for (Received message : messages) {
+            if (message.deliveryCount() > 1) {
+                repeated.add(groupOf(message));
+            }
+        }
+        return messages.stream().sorted(Comparator.comparing(message -> repeated.contains(groupOf(message))));
+    }
+
+    private static String groupOf(Received message) {
+        return Objects.requireNonNullElse(message.body().group(), "");
     }
 
     private void giveBack(List<String> receipts) {

@@ -155,9 +155,7 @@ class SqsMessageLifeTest {
         }
 
         JsonNode again = receiveTen("q.fifo");
-        assertThat(again.findValuesAsText("MessageId")).containsExactly(ids.get(0));
-        delete("q.fifo", again.get(0));
-        assertThat(receiveTen("q.fifo").findValuesAsText("MessageId")).isEqualTo(ids.subList(10, 12));
+        assertThat(again.findValuesAsText("MessageId")).containsExactly(ids.get(0), ids.get(10), ids.get(11));
     }
 
     @Test
@@ -326,5 +324,37 @@ class SqsMessageLifeTest {
 
         assertThat(sqs.call("ReceiveMessage", "q", "{}").path("message").asText())
                 .contains("ReceiveMessageWaitTimeSeconds", "<= 20");
+    }
+
+    @Test
+    void failingFifoGroupDoesNotKeepOthersOutOfAReceive() throws IOException {
+        List<String> failing = sendToOneGroup(2);
+        String healthy = sqs.send("q.fifo", ",'MessageGroupId':'other','MessageDeduplicationId':'x'");
+        receiveAndTimeOut("q.fifo");
+
+        assertThat(receiveTen("q.fifo").findValuesAsText("MessageId"))
+                .containsExactly(healthy, failing.get(0), failing.get(1));
+    }
+
+    @Test
+    void fifoDeleteAfterTheVisibilityTimeoutIsRefused() throws IOException {
+        sendToOneGroup(1);
+
+        assertThat(delete("q.fifo", receiveAndTimeOut("q.fifo")).path("message").asText())
+                .endsWith("The receipt handle has expired.");
+
+        JsonNode again = receive("q.fifo");
+        assertThat(delete("q.fifo", again)).isEmpty();
+        assertThat(delete("q.fifo", again)).as("a repeated delete").isEmpty();
+        assertThat(stored("q.fifo")).isZero();
+    }
+
+    @Test
+    void fifoQueueOfAnEarlierReleaseAcceptsALateDelete() throws IOException {
+        sendToOneGroup(1);
+        sqs.node.queue("q.fifo", String.class).changeSettings(Map.of("pipelinedReceives", "false"));
+
+        assertThat(delete("q.fifo", receiveAndTimeOut("q.fifo"))).isEmpty();
+        assertThat(stored("q.fifo")).isZero();
     }
 }
