@@ -394,6 +394,33 @@ class WebUiTest {
     }
 
     @Test
+    void aFamilyOfErrorsIsRedrivenToAnotherQueueUntilItIsCancelled() {
+        RaftQueue<String> letters = queue("letters");
+        RaftQueue<String> review = queue("letters-review");
+        review.configure(settings -> settings.maxMessages(2));
+        for (char key = 'a'; key <= 'u'; key++) {
+            letters.send("to " + key);
+            deadLetter(letters, "KeyError: '" + key + "'");
+        }
+        Page page = open("#/queues/letters/dead");
+        assertThat(page.locator(".errors tbody th")).hasText(new String[] {"KeyError: '***'"});
+
+        button(page, "Requeue these…").click();
+        page.getByLabel("To queue").fill(review.name());
+        page.getByLabel("Messages per second").fill("50");
+        button(page, "Requeue 21 dead letters").click();
+        assertThat(page.locator(".redrive")).containsText("the target queue is full");
+        assertThat(page.locator(".redrive")).containsText("to letters-review · 50/s · KeyError");
+        button(page, "Cancel redrive").click();
+
+        assertThat(page.locator(".redrive b")).hasText("Redrive 1: cancelled");
+        assertThat(page.locator("summary")).hasCount(19);
+        assertThat(review.browse(9)).extracting(Message::payload).containsExactly("to a", "to b");
+        List.of(letters, review)
+                .forEach(each -> NODES.get(0).deleteQueue(each.name()).join());
+    }
+
+    @Test
     void movedDeadLettersAreHandledOnThePageOfTheirQueue() {
         RaftQueue<String> bills = queue("bills");
         RaftQueue<String> parked = queue("bills-parked");

@@ -150,8 +150,7 @@ public final class RedrivePage {
     }
 
     private boolean matches(@Nullable String error) {
-        return plan.error() == null
-                || (error != null && ErrorPattern.of(error).id().equals(plan.error()));
+        return plan.error() == null || (error != null && ErrorPattern.of(error).isSelectedBy(plan.error()));
     }
 
     private boolean move(StoredMessage message, MessageBody stored, int targetIndex) {

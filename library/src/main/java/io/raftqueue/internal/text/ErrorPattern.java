@@ -1,7 +1,9 @@
 package io.raftqueue.internal.text;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -17,6 +19,9 @@ public record ErrorPattern(String id, String text) {
     private static final int MIN_HEX_ID_LENGTH = 6;
     private static final int MAX_CONTEXT_LENGTH = 20;
 
+    /** An apostrophe within a word is no quote. */
+    private static final Pattern QUOTED = Pattern.compile("(['\"])(?<!\\w.).*?\\1(?!\\w)");
+
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
 
@@ -28,8 +33,50 @@ public record ErrorPattern(String id, String text) {
     private static final Pattern BEFORE_HTTP_ERROR = Pattern.compile(
             "(?i)(?:http/[\\d.]+|status|code|error|response|responded(?: with)?|returned|failed with)\\W*$");
 
+    /**
+     * The input that the parsers of Java, Jackson, Python and Node.js quote when they reject it. Other quoted text stays: it
+     * may name a field or a file, and so tell causes apart.
+     */
+    private static final List<QuotedInput> QUOTED_INPUTS = List.of(
+            new QuotedInput("For input string: ", ""),
+            new QuotedInput("Text '", "' could not be parsed"),
+            new QuotedInput("Unrecognized token '", "': was expecting"),
+            new QuotedInput(" from String \"", "\": "),
+            new QuotedInput("invalid literal for int() with base 10: ", ""),
+            new QuotedInput("could not convert string to float: ", ""),
+            new QuotedInput("time data ", " does not match format"),
+            new QuotedInput("Unexpected token ", " is not valid JSON"));
+
+    /** @param after empty if the input ends the line */
+    private record QuotedInput(String before, String after) {
+        String mask(String line) {
+            int found = line.indexOf(before);
+            int start = found + before.length();
+            int end = found < 0 ? -1 : line.lastIndexOf(after);
+            return end < start ? line : line.substring(0, start) + '#' + line.substring(end);
+        }
+    }
+
     public static ErrorPattern of(String error) {
-        String text = mask(summary(error));
+        return withText(mask(summary(error, ErrorPattern::maskInputs)));
+    }
+
+    /**
+     * Returns the pattern that this one shares with all that differ only in quoted text; itself if it has none. One error does
+     * not tell whether such text is a field or a customer, but the number of patterns in the family does.
+     */
+    public ErrorPattern family() {
+        return text.indexOf('\'') < 0 && text.indexOf('"') < 0
+                ? this
+                : withText(QUOTED.matcher(text).replaceAll("$1***$1"));
+    }
+
+    /** Whether this is the id of this pattern or of its family. */
+    public boolean isSelectedBy(String selectedId) {
+        return id.equals(selectedId) || family().id.equals(selectedId);
+    }
+
+    private static ErrorPattern withText(String text) {
         String hash =
                 UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
         return new ErrorPattern(hash.substring(hash.length() - 12), text);
@@ -37,11 +84,24 @@ public record ErrorPattern(String id, String text) {
 
     /** Returns an error as one line, which includes its root cause. */
     public static String summary(String error) {
+        return summary(error, UnaryOperator.identity());
+    }
+
+    private static String summary(String error, UnaryOperator<String> eachLine) {
         // Earlier releases cut a long Java stack trace at a place that depends on the length of the ids in it.
         boolean cut = error.length() >= ErrorText.MAX_LENGTH && error.contains("\n\tat ");
         return ErrorText.keyLines(cut ? error.substring(0, error.lastIndexOf('\n')) : error).stream()
+                .map(eachLine)
                 .map(ErrorPattern::shorten)
                 .collect(Collectors.joining(" … "));
+    }
+
+    private static String maskInputs(String line) {
+        String masked = line;
+        for (QuotedInput input : QUOTED_INPUTS) {
+            masked = input.mask(masked);
+        }
+        return masked;
     }
 
     /** Cuts after a token, so that no fragment of an id remains. */

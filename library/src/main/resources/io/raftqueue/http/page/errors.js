@@ -9,6 +9,8 @@ import {searchUrl} from './search.js';
 import {queuePath} from './server.js';
 
 const MAX_GROUPS = 1_000;
+/** With more groups than this, the quoted text of a family is taken for data, and the family for one cause. */
+const MAX_GROUPS_OF_FAMILY = 20;
 const MAX_ROWS = 20;
 
 const ago = time => Number.isFinite(time) ? `${duration(Math.max(0, Date.now() - time))} ago` : '–';
@@ -30,27 +32,44 @@ export function errorTable(queue, state, roles, holder, onChange) {
     draw();
   }});
   const progress = scan('GET', withMoved(`${queuePath(queue)}/errors?state=${state}&timeout=4s`, holder), page => {
-    page.errors.forEach(add);
+    for (const part of page.errors) {
+      withError += part.count;
+      add({...part, first: Date.parse(part.firstDiedAt) || Infinity, last: Date.parse(part.lastDiedAt) || -Infinity});
+    }
+    mergeLargeFamilies();
     draw();
   }, complete => {
     progress.hidden = complete;
   });
 
   function add(part) {
-    withError += part.count;
-    if (!groups.has(part.id) && groups.size < MAX_GROUPS) {
-      groups.set(part.id, {...part, count: 0, first: Infinity, last: -Infinity});
-    }
     const group = groups.get(part.id);
     if (group) {
       group.count += part.count;
-      group.first = Math.min(group.first, Date.parse(part.firstDiedAt) || Infinity);
-      group.last = Math.max(group.last, Date.parse(part.lastDiedAt) || -Infinity);
+      group.first = Math.min(group.first, part.first);
+      group.last = Math.max(group.last, part.last);
+    } else {
+      groups.set(part.id, part);
+    }
+  }
+
+  function mergeLargeFamilies() {
+    const members = [...groups.values()].filter(group => group.familyId);
+    const sizes = new Map();
+    members.forEach(({familyId}) => sizes.set(familyId, (sizes.get(familyId) ?? 0) + 1));
+    for (const {familyId, familyPattern, ...member} of members) {
+      if (sizes.get(familyId) > MAX_GROUPS_OF_FAMILY || groups.has(familyId)) {
+        groups.delete(member.id);
+        add({...member, id: familyId, pattern: familyPattern});
+      }
     }
   }
 
   function draw() {
-    const shown = [...groups.values()].sort((a, b) => b.count - a.count).slice(0, maxRows);
+    const sorted = [...groups.values()].sort((a, b) => b.count - a.count);
+    // The rarest make room: otherwise many unique errors would hide a frequent one that starts later.
+    sorted.slice(MAX_GROUPS).forEach(group => groups.delete(group.id));
+    const shown = sorted.slice(0, maxRows);
     reconcile(rows, shown, group => group.id, makeRow, (row, group) => {
       setText(row.cells[1], count(group.count));
       if (dead) {
@@ -100,5 +119,5 @@ export function errorTable(queue, state, roles, holder, onChange) {
     });
   }
 
-  return h('div', {class: 'by-error'}, table, rest, progress);
+  return h('div', {class: 'by-error'}, progress, table, rest);
 }

@@ -31,6 +31,25 @@ class ErrorPatternTest {
         assertThat(ErrorPattern.of(error).text()).isEqualTo(pattern);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cannot bill\nCaused by: java.lang.NumberFormatException: For input string: \"INPUT\"",
+                "java.time.format.DateTimeParseException: Text 'INPUT' could not be parsed at index 0",
+                "JsonParseException: Unrecognized token 'INPUT': was expecting (JSON String, Number)",
+                "Cannot deserialize value of type `int` from String \"INPUT\": not a valid `int` value",
+                "ValueError: invalid literal for int() with base 10: 'INPUT'",
+                "ValueError: could not convert string to float: 'INPUT'",
+                "ValueError: time data 'INPUT' does not match format '%Y'",
+                "SyntaxError: Unexpected token 'x', \"INPUT\"... is not valid JSON"
+            })
+    void theInputThatAParserQuotesDoesNotSplitItsError(String format) {
+        assertThat(Stream.of("ten", "n/a", "", "it's \"free\"", "long ".repeat(60))
+                        .map(input -> ErrorPattern.of(format.replace("INPUT", input)))
+                        .distinct())
+                .hasSize(1);
+    }
+
     /** Otherwise, deleting the messages that can never succeed also deletes those that only need a retry. */
     @ParameterizedTest
     @ValueSource(

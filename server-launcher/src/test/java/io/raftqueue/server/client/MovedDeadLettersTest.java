@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -216,6 +219,46 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
                 });
         assertThat(run("redrive", name, "--list").code()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(run("redrive", "missing").code()).isEqualTo(CommandFailure.NOT_FOUND);
+    }
+
+    @Test
+    void aFrequentErrorIsListedAfterThousandsOfUniqueOnes() {
+        int unique = 2_100;
+        queue.sendAll(Collections.nCopies(unique + 50, "m"));
+        for (int failed = 0; failed < unique + 50; ) {
+            for (Delivery<String> delivery : queue.leaseAsync(1_000, WAIT).join()) {
+                String error = failed++ < unique ? "KeyError: " + (char) (0x4e00 + failed) : "refused";
+                var unused = queue.settleAsync(List.of(delivery.receipt()), Settlement.reject(error));
+            }
+        }
+        await().atMost(WAIT).until(() -> parked.size() == 4 + unique + 50);
+
+        CommandRun run = run("errors", name);
+
+        assertThat(run.lines()).hasSize(1_000).first().asString().contains("\"refused\",\"count\":50");
+        assertThat(run.err()).contains("1103 more messages");
+    }
+
+    @Test
+    void manyErrorsThatDifferInQuotedTextAreOneGroup() throws IOException {
+        for (char key = 'a'; key < 'a' + 20; key++) {
+            queue.send("m");
+            queue.leaseAsync(WAIT).join().reject("can't find '" + key + "'");
+        }
+        await().atMost(WAIT).until(() -> parked.size() == 24);
+        assertThat(run("errors", name).lines()).hasSize(22);
+
+        fail(queue, "m", "can't find 'O'Neill'");
+
+        assertThat(run("errors", name).lines())
+                .hasSize(3)
+                .first()
+                .asString()
+                .contains("\"can't find '***'\",\"count\":21");
+        assertThat(run("search", name, "--moved", "--max=99", "--error=" + mostFrequentError())
+                        .lines())
+                .hasSize(21);
+        assertThat(run("redrive", name, "--error=" + mostFrequentError()).out()).contains("\"redriven\":21");
     }
 
     @AfterEach

@@ -49,6 +49,11 @@ public final class ErrorGroups {
             json.writeStringField("id", pattern.id());
             json.writeStringField("pattern", pattern.text());
             json.writeNumberField("count", count);
+            ErrorPattern family = pattern.family();
+            if (!family.equals(pattern)) {
+                json.writeStringField("familyId", family.id());
+                json.writeStringField("familyPattern", family.text());
+            }
             json.writeStringField("example", example);
             json.writeStringField("exampleId", Long.toString(exampleId));
             if (first != null) {

@@ -64,7 +64,7 @@ record MessageFilter(
     }
 
     private static boolean hasError(@Nullable String error, String patternId) {
-        return error != null && ErrorPattern.of(error).id().equals(patternId);
+        return error != null && ErrorPattern.of(error).isSelectedBy(patternId);
     }
 
     /** Looks everywhere, because whoever searches for an order number rarely knows where the sender put it. */

@@ -1,6 +1,5 @@
 package io.raftqueue.server.client.messages;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -8,12 +7,8 @@ import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,8 +27,6 @@ import picocli.CommandLine.Option;
             "Exit codes: 0 on success; 3 if no message has an error, or this error; 1 on failure; 2 on a usage error."
         })
 public final class ErrorsCommand extends SingleQueueCommand {
-    private static final int MAX_GROUPS = 1_000;
-
     @Option(
             names = "--state",
             paramLabel = "STATE",
@@ -68,11 +61,12 @@ public final class ErrorsCommand extends SingleQueueCommand {
         String selected = state == null ? "dead" : state;
         ClusterClient client = server.connect();
         String path = ClusterClient.queue(queue) + "/errors?state=" + ClusterClient.encoded(selected);
-        Map<String, ObjectNode> groups = new LinkedHashMap<>();
-        long omitted = count(new Scan(client, path), groups);
+        var tally = new ErrorTally();
+        count(new Scan(client, path), tally);
         if (selected.contains("dead") && MovedOption.holder(client, queue, server.output()) != null) {
-            omitted += count(new Scan(client, path + "&" + MovedOption.PARAMETER), groups);
+            count(new Scan(client, path + "&" + MovedOption.PARAMETER), tally);
         }
+        List<ObjectNode> groups = tally.mostFrequentFirst();
         if (groups.isEmpty()) {
             throw CommandFailure.notFound(
                     state == null
@@ -80,59 +74,27 @@ public final class ErrorsCommand extends SingleQueueCommand {
                                     + " has no dead letters; --state=ready,delayed shows the errors of messages that await a retry"
                             : "no " + state + " message of " + queue + " has an error");
         }
-        print(new ArrayList<>(groups.values()));
+        print(groups);
+        long omitted = tally.omitted();
         if (omitted > 0) {
-            server.output().note(omitted + " more messages have other errors than the first " + MAX_GROUPS + " kinds");
+            server.output()
+                    .note(omitted + " more messages have other errors than these " + ErrorTally.MAX_GROUPS + " kinds");
         }
         return 0;
     }
 
-    /** Adds the errors of a scan to the groups. Returns the number of messages for whose groups there was no room. */
-    private static long count(Scan scan, Map<String, ObjectNode> groups) throws InterruptedException {
-        long omitted = 0;
+    private static void count(Scan scan, ErrorTally tally) throws InterruptedException {
         try {
             while (scan.hasNext()) {
-                JsonNode page = scan.get("").json();
-                for (JsonNode part : page.path("errors")) {
-                    ObjectNode group = groups.get(part.path("id").asText());
-                    if (group != null) {
-                        merge(group, part);
-                    } else if (groups.size() < MAX_GROUPS) {
-                        if (page.has("deadLetterQueue")) {
-                            ((ObjectNode) part).set("exampleQueue", page.path("deadLetterQueue"));
-                        }
-                        groups.put(part.path("id").asText(), (ObjectNode) part);
-                    } else {
-                        omitted += part.path("count").asLong();
-                    }
-                }
+                tally.addPage(scan.get("").json());
             }
         } finally {
             scan.clearProgress();
         }
-        return omitted;
-    }
-
-    private static void merge(ObjectNode group, JsonNode part) {
-        group.put("count", group.path("count").asLong() + part.path("count").asLong());
-        mergeTime(group, part, "firstDiedAt", Comparator.naturalOrder());
-        mergeTime(group, part, "lastDiedAt", Comparator.reverseOrder());
-    }
-
-    /** Keeps the time that comes first in the order. */
-    private static void mergeTime(ObjectNode group, JsonNode part, String field, Comparator<Instant> order) {
-        if (part.has(field)
-                && (!group.has(field)
-                        || order.compare(
-                                        Instant.parse(part.path(field).asText()),
-                                        Instant.parse(group.path(field).asText()))
-                                < 0)) {
-            group.set(field, part.path(field));
-        }
     }
 
     private void print(List<ObjectNode> groups) {
-        groups.sort(Comparator.comparingLong(group -> -group.path("count").asLong()));
+
         Output out = server.output();
         var rows = new ArrayList<List<String>>();
         for (ObjectNode group : groups) {
