@@ -379,7 +379,11 @@ public final class QueueCommands {
                     progress.clear();
                 }
                 print(server.output(), "messages moved", "moved", moved);
-                if (moved < max && reader.signalExitCode() == 0 && client.isHeldBack(from)) {
+                if (moved < max && client.isPaused(from)) {
+                    server.output()
+                            .note(from + " is paused, which also stops a move: \"queue set " + from
+                                    + " paused=false\" resumes it");
+                } else if (moved < max && reader.signalExitCode() == 0 && client.isHeldBack(from)) {
                     server.output()
                             .note("more messages remain: the rateLimit or maxLeased of " + from
                                     + " also applies to a move, so unset it with \"queue set\"");

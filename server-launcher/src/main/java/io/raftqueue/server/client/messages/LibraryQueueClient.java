@@ -339,6 +339,12 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
+    public boolean isPaused(String queue) {
+        QueueStats stats = handle(queue).node().queueStats(queue);
+        return stats != null && stats.settings().paused();
+    }
+
+    @Override
     public boolean isHeldBack(String queue) {
         QueueStats stats = handle(queue).node().queueStats(queue);
         return stats != null

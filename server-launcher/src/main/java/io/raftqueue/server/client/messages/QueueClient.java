@@ -93,6 +93,11 @@ public interface QueueClient extends AutoCloseable {
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
 
+    /** Whether the queue was paused at the last call. */
+    default boolean isPaused(String queue) {
+        return false;
+    }
+
     /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {
         return false;
