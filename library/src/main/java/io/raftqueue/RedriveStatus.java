@@ -60,6 +60,6 @@ public interface RedriveStatus {
     /** Returns how many messages it has requeued or moved. */
     long redriven();
 
-    /** Returns how many selected messages stayed, because they were leased or are too large for the target. */
+    /** Returns how many selected messages stayed: leased or too large for the target, or behind such a one in their group. */
     long skipped();
 }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores failed and rejected dead letters in the queue's dead-letter queue and removes them here, in one step. The
  * leader proposes it, because the state machine has no bodies. A message is skipped unless it is still that dead letter,
- * and none is moved past one for which the target has no capacity, or which a redrive has yet to examine.
+ * and none is moved past one for which the target has no capacity. One that a redrive has yet to examine stays.
  *
  * @param readAtIndex the applied index at which the dead letters were read
  * @param moved at least one; each with its body's current location, and the body to store in the target
  */
 public record MoveDeadLetters(String queue, long queueUid, String target, long readAtIndex, List<Rewritten> moved)
         implements Command {
-    /** How many dead letters that are too large for the target a search passes. It runs on the Raft thread. */
+    /** How many dead letters that cannot move a search passes. It runs on the Raft thread. */
     private static final int MAX_SKIPPED = 10_000;
 
     public MoveDeadLetters {
@@ -92,8 +92,14 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             if (maxBytes > 0 && message.bytes > maxBytes && skipped++ < MAX_SKIPPED) {
                 continue; // it would not even fit into the empty target, so the others must not wait for it
             }
+            if (source.redrives.awaits(message)) {
+                if (skipped++ < MAX_SKIPPED) {
+                    continue;
+                }
+                break;
+            }
             bytes += message.bytes;
-            if (!target.hasCapacityFor(messages.size() + 1, bytes) || source.redrives.awaits(message.id)) {
+            if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
                 break;
             }
             messages.add(source.describe(message));
@@ -184,12 +190,13 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             TrackedMessage message = queue.tracked.find(item.id());
             if (message == null
                     || !isMovable(message)
+                    || queue.redrives.awaits(message)
                     || message.entry > readAtIndex // requeued and failed again, with another error
                     || message.bodyQueue != item.bodyQueue()
                     || message.body != item.body()) {
                 continue;
             }
-            if (!to.hasCapacityFor(1, message.bytes) || queue.redrives.awaits(message.id)) {
+            if (!to.hasCapacityFor(1, message.bytes)) {
                 break;
             }
             to.addMoved(item.content(), message.priority, batch.slot + i, batch);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param drainsQueue see {@link StartRedrive#drainsQueue}
  * @param target null if the messages return to their origin
  * @param total how many messages there were to examine at the start
- * @param skipped selected messages that stayed: leased, too large for the target, or of unknown origin
+ * @param skipped selected messages that stayed: leased, too large for the target, of unknown origin, or behind a
+ *     skipped one of their group
  */
 public record RedriveProgress(
         long id,

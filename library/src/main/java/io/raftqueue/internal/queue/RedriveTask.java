@@ -3,10 +3,12 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.queue.RedriveProgress.State;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,10 @@ final class RedriveTask {
     /** How much of a delay, such as a failover or a full target, a task with a rate catches up on. */
     private static final long BURST_MICROS = 500_000;
 
+    /** Beyond this many groups with a skipped message, all grouped messages are skipped. */
+    private static final int MAX_SKIPPED_GROUPS = 1_000;
+
+    private static final int GROUP_BYTES = 64;
     private static final int ID_BYTES = 24;
     private static final int TARGET_BYTES = 128;
 
@@ -45,6 +51,12 @@ final class RedriveTask {
 
     /** The cluster time up to which the rate has been used. */
     private long usedUntilMicros;
+
+    /** In cluster time. */
+    private long startedAt;
+
+    /** The hashes of the groups in which a message was skipped. Their later messages must not overtake it. */
+    private final TreeSet<Long> skippedGroups = new TreeSet<>();
 
     private boolean metUnknownOrigin;
 
@@ -78,6 +90,7 @@ final class RedriveTask {
                         0));
         task.inHolder.end = holder == null || held == 0 ? 0 : holder.nextId();
         task.inQueue.end = own == 0 ? 0 : queue.nextId();
+        task.startedAt = batch.time;
         task.usedUntilMicros = batch.time * MICROS_PER_MILLI;
         return task;
     }
@@ -90,8 +103,11 @@ final class RedriveTask {
         progress = progress.with(State.CANCELLED);
     }
 
-    boolean awaits(long id) {
-        return id >= inQueue.next && id < inQueue.end;
+    boolean awaits(TrackedMessage dead) {
+        return dead.id >= inQueue.next
+                && dead.id < inQueue.end
+                && dead.until <= startedAt
+                && (plan.ids().isEmpty() || Collections.binarySearch(plan.ids(), dead.id) >= 0);
     }
 
     /** Whether the task has reached the dead letters of the queue itself. */
@@ -199,11 +215,12 @@ final class RedriveTask {
             if (message == null || message.state().isDead() != isInQueue()) {
                 continue;
             }
-            TrackedMessage dead = isInQueue() ? source.tracked.find(selected.id()) : null;
-            if (dead != null && dead.entry > step.basis().readAtIndex()) {
+            TrackedMessage tracked = source.tracked.find(selected.id());
+            long group = tracked == null ? 0 : tracked.group;
+            if (isInQueue() && tracked != null && tracked.entry > step.basis().readAtIndex()) {
                 return selected; // requeued and failed again, perhaps with another error
-            } else if (message.state() == StoredState.LEASED) {
-                progress = progress.plus(0, 0, 1);
+            } else if (message.state() == StoredState.LEASED || isSkipped(group)) {
+                skip(group);
             } else if (isInQueue() && plan.toOrigin()) {
                 batch.deliveries.requeue(source, new DeliveryCommand.Requeue(source.name(), selected.id(), 1));
                 progress = progress.plus(0, 1, 0);
@@ -218,6 +235,18 @@ final class RedriveTask {
         return null;
     }
 
+    private boolean isSkipped(long group) {
+        return group != 0 && (skippedGroups.size() == MAX_SKIPPED_GROUPS || skippedGroups.contains(group));
+    }
+
+    /** @param group 0 for none */
+    private void skip(long group) {
+        progress = progress.plus(0, 0, 1);
+        if (group != 0 && !isSkipped(group)) {
+            skippedGroups.add(group);
+        }
+    }
+
     /** Returns whether the task may continue with the next message. */
     private boolean move(
             QueueData source, int targetIndex, DeliveryCommand.Rewritten message, int slot, BatchContext batch) {
@@ -226,7 +255,7 @@ final class RedriveTask {
         if (target == null || Redrive.checkTarget(source, target) != null) {
             progress = progress.with(State.TARGET_DELETED);
         } else if (neverFits(target, bytes)) {
-            progress = progress.plus(0, 0, 1);
+            skip(Groups.hash(message.content().group()));
         } else if (Redrive.move(source, target, message, slot, batch)) {
             progress = progress.plus(0, 1, 0);
         } else {
@@ -238,7 +267,8 @@ final class RedriveTask {
     }
 
     long heapBytes() {
-        return (long) ID_BYTES * plan.ids().size()
+        return (long) GROUP_BYTES * skippedGroups.size()
+                + (long) ID_BYTES * plan.ids().size()
                 + (long) TARGET_BYTES * plan.targets().size();
     }
 
@@ -254,6 +284,8 @@ final class RedriveTask {
                 .putFlag(metUnknownOrigin)
                 .putVarint(fullTarget)
                 .putVarint(waitingBytes);
+        out.putVarint(startedAt).putVarint(skippedGroups.size());
+        skippedGroups.forEach(out::putLong);
     }
 
     static RedriveTask read(String queue, WireReader in) {
@@ -267,6 +299,14 @@ final class RedriveTask {
         task.metUnknownOrigin = in.getFlag();
         task.fullTarget = (int) in.getVarint(0, task.plan.targets().size() - 1, "full target");
         task.waitingBytes = in.getSmallNumber("size of a waiting message");
+        task.startedAt = in.getNumber("cluster time of a redrive's start");
+        for (int left = in.getCount(0, MAX_SKIPPED_GROUPS, Long.BYTES, "number of skipped groups"); left > 0; left--) {
+            long group = in.getLong();
+            if (task.skippedGroups.ceiling(group) != null) {
+                throw in.malformed("skipped groups out of order");
+            }
+            task.skippedGroups.add(group);
+        }
         return task;
     }
 }

@@ -59,8 +59,8 @@ final class RedriveTasks {
     }
 
     /** Whether a task has yet to examine this dead letter of the queue, and would miss it in the dead-letter queue. */
-    boolean awaits(long id) {
-        return !running.isEmpty() && running.stream().anyMatch(task -> task.awaits(id));
+    boolean awaits(TrackedMessage dead) {
+        return !running.isEmpty() && running.stream().anyMatch(task -> task.awaits(dead));
     }
 
     private Result result(long id) {

@@ -43,12 +43,16 @@ public record StartRedrive(
     public StartRedrive {
         targets = List.copyOf(targets);
         ids = ids.stream().distinct().sorted().toList();
-        if (holder == null ? !own : own && (holder.equals(queue) || !ids.isEmpty())) {
+        boolean ambiguous = own && holder != null && (holder.equals(queue) || !ids.isEmpty());
+        if (ambiguous || (!own && holder == null)) {
             throw invalid(queue, "needs one place to which its selection refers");
         }
-        boolean validTargets = toOrigin && queue.equals(holder)
-                ? !targets.isEmpty() && targets.size() <= QueueState.MAX_QUEUES
-                : targets.size() == 1 && toOrigin == targets.contains(queue);
+        boolean validTargets;
+        if (toOrigin && queue.equals(holder)) {
+            validTargets = !targets.isEmpty() && targets.size() <= QueueState.MAX_QUEUES;
+        } else {
+            validTargets = targets.size() == 1 && toOrigin == targets.contains(queue);
+        }
         if (holder != null && targets.contains(holder)) {
             throw invalid(queue, "cannot lead to " + holder + ", where the messages are: choose another target");
         } else if (!validTargets) {

@@ -34,7 +34,7 @@ export function openRedriveDialog(queue, selection, holder, {title, action, cont
         return changeDeadLetters('requeue', [`${queuePath(queue)}/dead-letters:requeue?${selection}`], status, onChange);
       }
       await startRedrive(queue, `${selection}${options}${holder?.admin ? '' : '&moved=false'}`);
-      onChange();
+      toast('The redrive has started.'); // the errors are counted again when it ends
     },
   });
 }
@@ -85,7 +85,7 @@ export function redriveList(queue, onEnd) {
       bar.value = redrive.examined / Math.max(1, redrive.total);
       button.hidden = !admin || !isActive(redrive);
       setText(numbers, [`${count(redrive.redriven)} requeued`, `${count(redrive.examined)} of ${count(redrive.total)} examined`,
-        redrive.skipped && `${count(redrive.skipped)} skipped as leased or too large`, redrive.reason].filter(Boolean).join(' · '));
+        redrive.skipped && `${count(redrive.skipped)} skipped as leased or too large, with their groups`, redrive.reason].filter(Boolean).join(' · '));
       setText(details, [`Started ${new Date(redrive.startedAt).toLocaleDateString()} ${formatTime(redrive.startedAt)}`, redrive.to && `to ${redrive.to}`,
         redrive.rate && `${count(redrive.rate)}/s`, redrive.error && (errorTexts.get(redrive.error) ?? `error ${redrive.error}`)].filter(Boolean).join(' · '));
     });

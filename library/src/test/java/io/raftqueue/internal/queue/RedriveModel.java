@@ -4,7 +4,9 @@ import io.raftqueue.internal.queue.RedriveProgress.State;
 import io.raftqueue.internal.queue.ReferenceModel.Message;
 import io.raftqueue.internal.queue.ReferenceModel.ModelQueue;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -15,7 +17,9 @@ final class RedriveModel {
 
     private static final class Task {
         final ArrayDeque<Pass> passes = new ArrayDeque<>();
+        final Set<String> skippedGroups = new HashSet<>();
         StartRedrive plan;
+        long startedAt;
         State state = State.RUNNING;
         State finalState = State.COMPLETED;
         long id;
@@ -53,13 +57,16 @@ final class RedriveModel {
         return tasks.values().stream().filter(task -> !ended.contains(task)).toList();
     }
 
-    boolean awaits(long id) {
+    boolean awaits(Message dead) {
+        long id = dead.id;
         return running().stream()
+                .filter(task -> dead.diedAt <= task.startedAt)
+                .filter(task -> task.plan.ids().isEmpty() || task.plan.ids().contains(id))
                 .flatMap(task -> task.passes.stream())
                 .anyMatch(pass -> pass.dead && pass.from <= id && id < pass.end);
     }
 
-    Result start(StartRedrive plan, ReferenceModel model) {
+    Result start(StartRedrive plan, ReferenceModel model, long time) {
         ModelQueue queue = model.queues.get(plan.queue());
         for (String name : plan.targets()) {
             if (!model.queues.containsKey(name)) {
@@ -79,6 +86,7 @@ final class RedriveModel {
         }
         var task = new Task();
         task.plan = plan;
+        task.startedAt = time;
         task.id = ++lastId;
         tasks.put(task.id, task);
         if (plan.holder() != null) {
@@ -156,7 +164,9 @@ final class RedriveModel {
             return true;
         } else if (pass.dead && message.entry > step.basis().readAtIndex()) {
             return false;
-        } else if (message.state == StoredState.LEASED) {
+        } else if (message.state == StoredState.LEASED
+                || (message.content.group() != null && task.skippedGroups.contains(message.content.group()))) {
+            task.skippedGroups.add(message.content.group());
             task.skipped++;
         } else if (pass.dead && task.plan.toOrigin()) {
             model.apply(new DeliveryCommand.Requeue(pass.queue, message.id, 1));
@@ -191,6 +201,7 @@ final class RedriveModel {
         } else if (Stream.of(Setting.MAX_BYTES, Setting.MAX_MESSAGE_BYTES)
                 .map(target::setting)
                 .anyMatch(limit -> limit > 0 && one.body(0).size() > limit)) {
+            task.skippedGroups.add(one.body(0).group());
             task.skipped++;
         } else if (model.apply(one) instanceof Result.Refused) {
             task.state = State.TARGET_FULL;

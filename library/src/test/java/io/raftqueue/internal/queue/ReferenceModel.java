@@ -480,7 +480,7 @@ final class ReferenceModel {
         } else if (command instanceof Redrive redrive) {
             return redrive(queue, redrive);
         } else if (command instanceof StartRedrive start) {
-            return queue == null ? new Result.Refused(Refusal.NO_SUCH_QUEUE) : queue.redrives.start(start, this);
+            return queue == null ? new Result.Refused(Refusal.NO_SUCH_QUEUE) : queue.redrives.start(start, this, time);
         } else if (command instanceof CancelRedrive cancel) {
             return queue == null ? new Result.Redrives(List.of()) : queue.redrives.cancel(cancel.id());
         } else if (command instanceof RedriveStep step) {
@@ -672,13 +672,12 @@ final class ReferenceModel {
                     && message.entry <= move.readAtIndex()
                     && message.bodyQueue == item.bodyQueue()
                     && message.body == item.body();
-            if (!unchanged) {
+            if (!unchanged || queue.redrives.awaits(message)) {
                 continue;
             }
             List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
             then.add(message);
-            if ((exceedsCapacity(target, then) && bug != InjectedBug.MOVE_IGNORES_CAPACITY)
-                    || queue.redrives.awaits(message.id)) {
+            if (exceedsCapacity(target, then) && bug != InjectedBug.MOVE_IGNORES_CAPACITY) {
                 break;
             }
             add(

@@ -77,8 +77,9 @@ record Redrives(ClusterClient client, String queue, Output out) {
         if (!status.path("state").asText().equals("completed")) {
             throw CommandFailure.runtime(summary(status));
         } else if (status.path("skipped").asLong() > 0) {
-            out.note(status.path("skipped").asLong()
-                    + " dead letters stayed, because they are leased or too large for the target");
+            out.note(
+                    status.path("skipped").asLong()
+                            + " dead letters stayed, because they, or earlier ones of their group, are leased or too large for the target");
         }
         return status;
     }
