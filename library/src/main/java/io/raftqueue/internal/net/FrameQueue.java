@@ -13,6 +13,8 @@ public final class FrameQueue {
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
+     * A payload and its receiver.
+     *
      * @param to the id of the target member; null for any node
      */
     public record Frame(ByteParts payload, @Nullable String to) {}

@@ -25,7 +25,11 @@ public record PeerEndpoint(
         @Nullable NodeTls tls) {
     private static final Logger LOG = LoggerFactory.getLogger(PeerEndpoint.class);
 
-    /** @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface */
+    /**
+     * Returns the endpoint of a new process.
+     *
+     * @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface
+     */
     public static PeerEndpoint of(HostPort advertised, @Nullable String bind, @Nullable NodeTls tls) {
         return new PeerEndpoint(
                 advertised,

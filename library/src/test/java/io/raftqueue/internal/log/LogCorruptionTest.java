@@ -267,7 +267,7 @@ class LogCorruptionTest {
         disk.put(DataDirectory.FORMAT_FILE, "raftqueue-data 9\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         assertThatThrownBy(() -> LogFixture.open(disk))
                 .isInstanceOf(WrongDirectoryException.class)
-                .hasMessageContaining("has format 9, this release reads up to 2");
+                .hasMessageContaining("has format 9, this release reads up to 4");
     }
 
     @Test

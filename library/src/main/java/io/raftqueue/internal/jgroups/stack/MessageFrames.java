@@ -50,6 +50,9 @@ final class MessageFrames {
     private static final byte VERSION = 1;
     private static final short CARRIED = 0;
 
+    /** The version and the group. */
+    private static final int PREFIX_BYTES = 3;
+
     private static final byte EMPTY = 0;
     private static final byte BYTES = 1;
     private static final byte SEQUENCE_NUMBERS = 2;
@@ -128,7 +131,7 @@ final class MessageFrames {
     }
 
     private static short group(ByteBuffer frame) {
-        if (frame.remaining() < 3 || frame.get(frame.position()) != VERSION) {
+        if (frame.remaining() <= PREFIX_BYTES || frame.get(frame.position()) != VERSION) {
             throw new IllegalArgumentException("not a JGroups message of version " + VERSION);
         }
         return frame.getShort(frame.position() + 1);
@@ -145,7 +148,7 @@ final class MessageFrames {
         boolean carried = isCarried(frame);
         int start = frame.arrayOffset() + frame.position();
         int end = start + frame.remaining();
-        var in = new ByteArrayDataInputStream(frame.array(), start + 3, frame.remaining() - 3);
+        var in = new ByteArrayDataInputStream(frame.array(), start + PREFIX_BYTES, frame.remaining() - PREFIX_BYTES);
         try {
             short flags = in.readShort();
             if ((flags & Message.Flag.SERIALIZED.value()) != 0) {

@@ -116,7 +116,11 @@ public final class PeerStack implements AutoCloseable {
         return carrier;
     }
 
-    /** @param onDisconnect runs when the channel disconnects, whoever closes it; it must be safe to repeat */
+    /**
+     * Connects the channel.
+     *
+     * @param onDisconnect runs when the channel disconnects, whoever closes it; it must be safe to repeat
+     */
     public synchronized void connect(Runnable onDisconnect) throws Exception {
         for (Iterator<Protocol> upward = forked.descendingIterator(); upward.hasNext(); ) {
             upward.next().start();

@@ -18,7 +18,7 @@ public final class TestedVersion {
 
     private TestedVersion() {}
 
-    /** @throws IllegalStateException with the remedy, if the class path has another release */
+    /** Throws an IllegalStateException with the remedy, if the class path has another release. */
     public static void check() throws IOException {
         check(TestedVersion.class.getClassLoader());
     }
