@@ -43,7 +43,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * directory.
      */
     static RaftNode temporary() {
-        return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")));
+        return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")), Engine.BUILT_IN);
     }
 
     /** Returns the unique id of this node. */

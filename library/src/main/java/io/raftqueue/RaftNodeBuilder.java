@@ -316,9 +316,10 @@ public final class RaftNodeBuilder {
     }
 
     /** @param parent where the temporary directory is created */
-    static RaftNode temporary(Path parent) {
+    static RaftNode temporary(Path parent, Engine engine) {
         try {
             return new RaftNodeBuilder()
+                    .engine(engine)
                     .directory(Files.createTempDirectory(parent, "raftqueue-"))
                     .standalone()
                     .deleteOnClose()

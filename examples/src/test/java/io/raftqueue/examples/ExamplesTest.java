@@ -72,6 +72,12 @@ class ExamplesTest {
                         "left: 0");
     }
 
+    @Test
+    void nodesShareTheChannelsOfTheirApplications() throws Exception {
+        assertThat(outputOf(() -> OwnStack.run(directory)))
+                .contains("node03 took: hello over JGroups", "members of jgroups-raft: [node01, node02, node03]");
+    }
+
     /** Redirects the output, because Surefire uses this JVM's standard streams to talk to Maven. */
     private Process workers() throws IOException {
         return startProcess(Workers.class, directory.toString());

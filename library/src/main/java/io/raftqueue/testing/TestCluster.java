@@ -1,5 +1,6 @@
 package io.raftqueue.testing;
 
+import io.raftqueue.Engine;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
@@ -42,11 +43,13 @@ public final class TestCluster implements AutoCloseable {
 
     private static final int LAST_PORT = 20_000;
 
+    private final Engine engine;
     private final Path directory;
     private final List<String> members;
     private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
 
-    private TestCluster(Path directory, List<String> members) {
+    private TestCluster(Path directory, List<String> members, Engine engine) {
+        this.engine = engine;
         this.directory = directory;
         this.members = members;
     }
@@ -57,6 +60,10 @@ public final class TestCluster implements AutoCloseable {
      * @param nodes 1 to 7
      */
     public static TestCluster start(int nodes) {
+        return start(nodes, Engine.BUILT_IN);
+    }
+
+    static TestCluster start(int nodes, Engine engine) {
         Set<Integer> ports = new LinkedHashSet<>();
         while (ports.size() < nodes) {
             ports.add(freePort());
@@ -67,7 +74,7 @@ public final class TestCluster implements AutoCloseable {
                 .toList();
         TestCluster cluster;
         try {
-            cluster = new TestCluster(Files.createTempDirectory("raftqueue-"), members);
+            cluster = new TestCluster(Files.createTempDirectory("raftqueue-"), members, engine);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create a temporary directory: " + e.getMessage(), e);
         }
@@ -142,6 +149,7 @@ public final class TestCluster implements AutoCloseable {
                     + (running.containsKey(number) ? "it is running" : "the nodes are 1 to " + members.size()));
         }
         RaftNode node = RaftNode.builder()
+                .engine(engine)
                 .id(id(number))
                 .members(members.toArray(String[]::new))
                 .directory(directory.resolve(id(number)))

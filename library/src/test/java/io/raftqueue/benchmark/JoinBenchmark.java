@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the send rate before, while and after a fourth node joins a cluster with a backlog, by default a million 1
- * KiB messages. Any failed send fails the run. The three members share a 512 MB JVM; the new node has its own.
+ * KiB messages. Any failed send fails the run. The three members share a 512 MB JVM; the new node has 256 MB.
  *
  * <pre>mvn -pl library test -Dtest=JoinBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -35,7 +35,7 @@ final class JoinBenchmark {
             System.out.printf("before:  %s%n", before);
             cluster.sendCommand("joining " + WINDOW + " 100");
             try (ClusterProcess joiner =
-                    new ClusterProcess(directory.resolve("fourth"), "join", "localhost:" + ports.get(0))) {
+                    new ClusterProcess(directory.resolve("fourth"), 256, "join", "localhost:" + ports.get(0))) {
                 String[] response = cluster.readResponse().split(" ", 2);
                 Load.Stats during = Load.Stats.parse(response[1]);
                 System.out.printf("joining: %s; a voter after %s s%n", during, response[0]);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.TestNodes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class CommentApiOnRealNodeTest extends CommentApiTest {
     @Override
     RaftNode startNode() {
-        RaftNode node = RaftNode.temporary();
+        RaftNode node = TestNodes.temporary();
         try {
             node.awaitReady(Duration.ofSeconds(60));
         } catch (InterruptedException e) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -46,7 +47,7 @@ class JobRoutesTest {
 
     @BeforeAll
     static void start() throws InterruptedException {
-        node = RaftNode.temporary();
+        node = TestNodes.temporary();
         node.awaitReady(Duration.ofSeconds(30));
         http = HttpAdapter.builder(node).address("localhost:0").start();
     }

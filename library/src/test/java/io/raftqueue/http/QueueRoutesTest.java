@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
+import io.raftqueue.TestNodes;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ class QueueRoutesTest {
 
     @BeforeEach
     void start() throws InterruptedException {
-        node = RaftNode.temporary();
+        node = TestNodes.temporary();
         node.awaitReady(Duration.ofSeconds(60));
         http = HttpAdapter.builder(node).address("localhost:0").start();
     }

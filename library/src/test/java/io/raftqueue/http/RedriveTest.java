@@ -13,6 +13,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +51,7 @@ class RedriveTest {
 
     @BeforeAll
     static void start() throws InterruptedException {
-        node = RaftNode.temporary();
+        node = TestNodes.temporary();
         node.awaitReady(WAIT);
         http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
         client = RaftQueueClient.builder().to("http://" + http.address()).open();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.http.RawHttp.RawResponse;
 import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.testing.TestCluster;
+import io.raftqueue.testing.TestClusters;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ class SqsOverloadTest {
     /** A Celery worker polls again after a 503, but exits after a 403. */
     @Test
     void overloadedReceiveIsAServerError() throws Exception {
-        try (TestCluster cluster = TestCluster.start(1);
+        try (TestCluster cluster = TestClusters.start(1);
                 HttpAdapter http = HttpAdapter.builder(cluster.node(1))
                         .address("localhost:0")
                         .tuned(l -> new Limits(

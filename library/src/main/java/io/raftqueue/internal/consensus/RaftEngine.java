@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The core of Raft (paper, figure 2): granting and counting votes, appending and matching entries, and committing them.
- * There are two implementations, {@link #BUILT_IN} and the protocols of jgroups-raft.
+ * There are two implementations, {@link #builtIn} and the protocols of jgroups-raft.
  *
  * <p>The rest of this package serves both, with what jgroups-raft lacks: election timers and pre-vote, heartbeats, flow
  * control, the read index, cluster time and membership changes. It also checks the cluster, addressee and bounds of a
@@ -18,14 +18,16 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RaftEngine {
 
-    Factory BUILT_IN = host -> new BuiltInEngine(host.server);
-
     /** The result of {@link #onAppend} if the logs do not match. */
     long REJECTED = -1;
 
     /** Creates the engine of one server, and again after {@link Consensus#restart}. */
     interface Factory {
         RaftEngine create(RaftHost host);
+    }
+
+    static Factory builtIn() {
+        return host -> new BuiltInEngine(host.server);
     }
 
     /** Called at the start, and after a leader's snapshot has replaced the log. */

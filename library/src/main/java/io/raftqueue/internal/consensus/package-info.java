@@ -7,7 +7,9 @@
  * state of one server); {@code Inbox} (message validation and dispatch); {@code Election}; {@code Leadership}, which
  * advances the commit index, and {@code FollowerLog}, its counterpart on followers; {@code Replication} and
  * {@code FollowerProgress} (replication to one follower); {@code LeaderReads} and {@code Reads} (ReadIndex);
- * {@code ConfigurationChange}. The caller provides a {@link io.raftqueue.internal.consensus.RaftStorage}, a
+ * {@code ConfigurationChange}. They leave votes, appends and commits to a
+ * {@link io.raftqueue.internal.consensus.RaftEngine}, such as {@code BuiltInEngine}.
+ * The caller provides a {@link io.raftqueue.internal.consensus.RaftStorage}, a
  * {@link io.raftqueue.internal.consensus.RaftOutbox} and a {@link io.raftqueue.internal.consensus.ConsensusListener}.
  *
  * <p>The tests cover each rule with a step-by-step scenario, and all rules together with millions of simulated

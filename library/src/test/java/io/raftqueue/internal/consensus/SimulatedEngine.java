@@ -1,14 +1,14 @@
 package io.raftqueue.internal.consensus;
 
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+import io.raftqueue.internal.node.TestEngine;
 
 /** The engine of a simulated cluster. {@code -Dtest.engine=jgroups-raft} changes the default of all simulations. */
 public enum SimulatedEngine {
     BUILT_IN,
     JGROUPS_RAFT;
 
-    public static final SimulatedEngine DEFAULT =
-            "jgroups-raft".equals(System.getProperty("test.engine")) ? JGROUPS_RAFT : BUILT_IN;
+    public static final SimulatedEngine DEFAULT = valueOf(TestEngine.SELECTED.name());
 
     /** Carries the engine to the clusters that a scenario or schedule creates. */
     private static final class Rules extends RaftRules {
@@ -28,6 +28,6 @@ public enum SimulatedEngine {
     }
 
     public RaftEngine.Factory newFactory(String node) {
-        return this == BUILT_IN ? RaftEngine.BUILT_IN : new JGroupsRaft(node);
+        return this == BUILT_IN ? RaftEngine.builtIn() : new JGroupsRaft(node);
     }
 }

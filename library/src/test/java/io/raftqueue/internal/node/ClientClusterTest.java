@@ -13,12 +13,14 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.testing.TestCluster;
+import io.raftqueue.testing.TestClusters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,7 +51,7 @@ class ClientClusterTest {
     }
 
     private RaftNode newCluster() throws InterruptedException {
-        RaftNode node = closing(RaftNode.temporary());
+        RaftNode node = closing(TestNodes.temporary());
         node.awaitReady(Duration.ofSeconds(60));
         return node;
     }
@@ -131,7 +133,7 @@ class ClientClusterTest {
 
     @Test
     void clientThatOnlySendsMovesToTheLeaderUnderAnyName() throws InterruptedException {
-        TestCluster cluster = closing(TestCluster.start(3));
+        TestCluster cluster = closing(TestClusters.start(3));
         int follower = cluster.leader() % 3 + 1;
         List<String> addresses = new ArrayList<>();
         var lastUsed = new AtomicInteger();

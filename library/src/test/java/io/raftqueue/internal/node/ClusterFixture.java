@@ -63,8 +63,13 @@ public class ClusterFixture implements AutoCloseable {
 
     /** Puts a link with this bandwidth in front of each Raft port. Call it before any node starts. */
     public final ClusterFixture withBandwidth(long bytesPerSecond) {
+        return withLinks(link -> link.bandwidth(bytesPerSecond));
+    }
+
+    /** Puts a proxy in front of each Raft port. Call it before any node starts. */
+    public final ClusterFixture withLinks(UnaryOperator<FaultProxy> shape) {
         for (int node = 1; node <= ports.size(); node++) {
-            links.put(node, FaultProxy.tcp(bindAddress(node)).bandwidth(bytesPerSecond));
+            links.put(node, shape.apply(FaultProxy.tcp(bindAddress(node))));
         }
         return with((node, builder) -> builder.bindAddress(bindAddress(node)));
     }

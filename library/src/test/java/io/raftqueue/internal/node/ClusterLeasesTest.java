@@ -8,6 +8,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
+import io.raftqueue.TestNodes;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
@@ -80,7 +81,7 @@ class ClusterLeasesTest {
         Duration lease = Duration.ofSeconds(2);
         BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
         CountDownLatch proceed = new CountDownLatch(1);
-        try (RaftNode node = RaftNode.temporary()) {
+        try (RaftNode node = TestNodes.temporary()) {
             List<Delivery<String>> running = new ArrayList<>();
             for (int i = 0; i < workers; i++) { // staggered starts
                 RaftQueue<String> queue = node.queue("q" + i, PayloadCodec.string());

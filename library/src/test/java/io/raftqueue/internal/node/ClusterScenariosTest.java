@@ -252,6 +252,7 @@ class ClusterScenariosTest {
     void directoryBelongsToOneRunningNode() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 1)) {
             assertThatThrownBy(() -> RaftNode.builder()
+                            .engine(TestEngine.SELECTED)
                             .directory(cluster.directory(1))
                             .standalone()
                             .start())
@@ -259,14 +260,17 @@ class ClusterScenariosTest {
                     .hasMessageContaining(cluster.directory(1).toString());
             cluster.stop(1);
             assertThatThrownBy(() -> RaftNode.builder()
+                            .engine(TestEngine.SELECTED)
                             .id("other")
                             .directory(cluster.directory(1))
                             .standalone()
                             .start())
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("belongs to node node01");
-            try (RaftNode again =
-                    RaftNode.builder().directory(cluster.directory(1)).start()) {
+            try (RaftNode again = RaftNode.builder()
+                    .engine(TestEngine.SELECTED)
+                    .directory(cluster.directory(1))
+                    .start()) {
                 assertThat(again.id()).isEqualTo("node01");
                 again.awaitReady(Duration.ofSeconds(60));
             }
@@ -278,8 +282,10 @@ class ClusterScenariosTest {
     void restartedMemberKnowsItsMembership() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 1)) {
             cluster.stop(1);
-            try (RaftNode again =
-                    RaftNode.builder().directory(cluster.directory(1)).start()) {
+            try (RaftNode again = RaftNode.builder()
+                    .engine(TestEngine.SELECTED)
+                    .directory(cluster.directory(1))
+                    .start()) {
                 assertThat(again.status().clusterId()).isNotNull();
                 assertThat(ClusterFixture.voters(again)).isEqualTo(1);
             }

@@ -7,6 +7,7 @@ import com.google.common.collect.testing.TestStringQueueGenerator;
 import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import io.raftqueue.RaftNode;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +38,7 @@ class QueueViewSuiteTest {
     /** Queues are deleted at this count, because a node allows at most 1,000. */
     private static final int MAX_QUEUES = 200;
 
-    private static final RaftNode NODE = RaftNode.temporary();
+    private static final RaftNode NODE = TestNodes.temporary();
     private static final List<String> QUEUES = new ArrayList<>();
     private static int created;
 

@@ -66,7 +66,7 @@ public final class IsolatedCore {
         return new Environment(
                 new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
                 ConsensusOptions.defaults(),
-                RaftEngine.BUILT_IN,
+                RaftEngine.builtIn(),
                 log,
                 new PeerNetwork() {
                     @Override

@@ -11,6 +11,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.net.PeerPort;
+import io.raftqueue.internal.node.TestEngine;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
@@ -54,6 +55,7 @@ class ClusterOverTlsTest {
 
     private RaftNodeBuilder builder(String id, TestAuthority.Issued certificate) {
         return RaftNode.builder()
+                .engine(TestEngine.SELECTED)
                 .id(id)
                 .directory(directory.resolve(id))
                 .jmx(false)
@@ -124,6 +126,7 @@ class ClusterOverTlsTest {
                 .raftAddress("localhost:" + ports.get(0))
                 .bootstrap());
         RaftNode plain = start(RaftNode.builder()
+                .engine(TestEngine.SELECTED)
                 .id("node02")
                 .directory(directory.resolve("node02"))
                 .jmx(false)
@@ -211,6 +214,7 @@ class ClusterOverTlsTest {
     void applicationContextIsUsedAndReloaded() throws Exception {
         var certificate = new AtomicReference<>(shop.member("node01"));
         RaftNode node = start(RaftNode.builder()
+                .engine(TestEngine.SELECTED)
                 .id("node01")
                 .directory(directory.resolve("node01"))
                 .jmx(false)
@@ -230,6 +234,7 @@ class ClusterOverTlsTest {
         SSLContext first = context(shop.member("node01"));
         var calls = new AtomicInteger();
         start(RaftNode.builder()
+                .engine(TestEngine.SELECTED)
                 .id("node01")
                 .directory(directory.resolve("node01"))
                 .jmx(false)

@@ -186,7 +186,7 @@ final class ReplicaStack {
         undo.add(connections::close);
         network.sendThrough(connections);
         var facade = new RaftChannel(id(), node, log, connections);
-        return new Wiring(RaftEngine.BUILT_IN, facade);
+        return new Wiring(RaftEngine.builtIn(), facade);
     }
 
     private Wiring wireJGroupsRaft(@Nullable StackSource own, PeerEndpoint endpoint, RaftChannel.Node node, Undo undo)

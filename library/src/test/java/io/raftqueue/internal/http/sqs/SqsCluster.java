@@ -9,6 +9,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.HttpAdapterBuilder;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.testing.TestCluster;
+import io.raftqueue.testing.TestClusters;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class SqsCluster implements AutoCloseable {
     private final List<SqsClient> clients = new ArrayList<>();
 
     SqsCluster(int size, @Nullable Path accessFile) {
-        nodes = TestCluster.start(size);
+        nodes = TestClusters.start(size);
         for (int number = 1; number <= size; number++) {
             RaftNode node = nodes.node(number);
             HttpAdapterBuilder builder = HttpAdapter.builder(node).address("localhost:0");
