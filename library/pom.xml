@@ -86,6 +86,7 @@
                 <include>io/raftqueue/released/RecordedResponses*</include>
                 <include>io/raftqueue/benchmark/Load*</include>
                 <include>io/raftqueue/benchmark/InterleavedComparison*</include>
+                <include>io/raftqueue/internal/jgroups/stack/Stacks*</include>
                 <include>META-INF/services/**</include>
               </includes>
             </configuration>
