@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.net.PeerConnections;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The channel of the built-in engine: a facade, which no message crosses. */
 public final class RaftChannel implements NodeChannel {
+    /** How much of a node's ID a JGroups address can hold. */
+    public static final int MAX_ID_BYTES = 255;
+
     private static final String CLUSTER = "raftqueue";
 
     public interface Node {
@@ -56,7 +60,7 @@ public final class RaftChannel implements NodeChannel {
         byte[] id = name.getBytes(StandardCharsets.UTF_8);
         UUID uuid = UUID.nameUUIDFromBytes(id);
         return new ExtendedUUID(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits())
-                .put(RAFT.raft_id_key, id);
+                .put(RAFT.raft_id_key, Arrays.copyOf(id, Math.min(id.length, MAX_ID_BYTES)));
     }
 
     @Override

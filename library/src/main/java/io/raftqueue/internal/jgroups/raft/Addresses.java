@@ -1,11 +1,13 @@
 package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.jgroups.RaftChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.util.ExtendedUUID;
+import org.jgroups.util.Util;
 
 /**
  * The addresses of members within the Raft protocols. They identify data directories, unlike those of the channel,
@@ -17,7 +19,17 @@ final class Addresses {
 
     static Address of(UUID incarnation, String raftId) {
         return new ExtendedUUID(incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits())
-                .put(RAFT.raft_id_key, raftId.getBytes(StandardCharsets.UTF_8));
+                .put(RAFT.raft_id_key, name(incarnation, raftId).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Returns the name that {@code RAFT} reads from an address: the ID, unless it does not fit or would be garbled by
+     * the platform's charset. The substitute has a space, so it is no other member's ID.
+     */
+    static String name(UUID incarnation, String raftId) {
+        byte[] bytes = raftId.getBytes(StandardCharsets.UTF_8);
+        boolean intact = bytes.length <= RaftChannel.MAX_ID_BYTES && raftId.equals(Util.bytesToString(bytes));
+        return intact ? raftId : "member " + incarnation;
     }
 
     /** {@code RAFT} counts acknowledgements by name, and a learner may have the name of the voter that it replaces. */

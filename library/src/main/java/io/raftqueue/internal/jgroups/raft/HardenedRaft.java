@@ -20,6 +20,7 @@ import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.annotations.MBean;
+import org.jgroups.annotations.ManagedAttribute;
 import org.jgroups.protocols.raft.Leader;
 import org.jgroups.protocols.raft.Log;
 import org.jgroups.protocols.raft.LogEntries;
@@ -53,6 +54,9 @@ public final class HardenedRaft extends NodeRaft {
     private @Nullable Configuration configuration;
     private long firstIndexOfTerm;
     private long countedOwnIndex;
+
+    /** The voters as the protocols look them up: this server by its ID, the others by the names in their addresses. */
+    private List<String> voterNames = List.of();
 
     private volatile List<String> voters = List.of();
     private volatile Role role = Role.Learner;
@@ -142,6 +146,11 @@ public final class HardenedRaft extends NodeRaft {
         addresses.clear();
         newest.members().forEach(member -> addresses.put(member.incarnation(), Addresses.of(member)));
         voters = newest.voters().stream().map(Member::id).toList();
+        voterNames = newest.voters().stream()
+                .map(voter -> voter.incarnation().equals(host().self())
+                        ? voter.id()
+                        : Addresses.name(voter.incarnation(), voter.id()))
+                .toList();
         internal_state.setMembers(voters);
         computeMajority();
         view = View.create(local_addr, 0, addresses.values());
@@ -291,18 +300,20 @@ public final class HardenedRaft extends NodeRaft {
     }
 
     @Override
+    @ManagedAttribute(description = "The current leader, if one is known")
     public @Nullable Address leader() {
         return shutDown && !isEngineThread() ? null : super.leader();
     }
 
     @Override
+    @ManagedAttribute(description = "The current role")
     public String role() {
         return (shutDown ? Role.Follower : role).name();
     }
 
     @Override
     public List<String> members() {
-        return voters;
+        return isEngineThread() ? voterNames : voters;
     }
 
     @Override

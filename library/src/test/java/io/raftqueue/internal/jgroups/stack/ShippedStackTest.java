@@ -73,6 +73,10 @@ class ShippedStackTest {
             assertThat(taps).anyMatch(tap -> tap.readable.get() > 0);
             assertThat(beans.getAttribute(new ObjectName("io.raftqueue:type=Node,node=node01"), "Engine"))
                     .isEqualTo("jgroups-raft");
+            String leader = ClusterFixture.id(cluster.awaitLeader());
+            var raft = new ObjectName("io.raftqueue:type=Protocol,node=" + leader + ",protocol=RAFT");
+            assertThat(beans.getAttribute(raft, "role")).isEqualTo("Leader");
+            assertThat(beans.getAttribute(raft, "leader")).isEqualTo(leader);
             var carrier = new ObjectName("io.raftqueue:type=Protocol,node=node01,protocol=DirectCarrier");
             assertThat((Long) beans.getAttribute(carrier, "sentMessages")).isPositive();
             try (var log = new LoggedLines("org.jgroups.jmx")) {
