@@ -63,6 +63,19 @@ class FollowerResponsesTest {
                 .hasAtLeastOneElementOfType(AppendResponse.class);
     }
 
+    /** Otherwise each of these entries would cost a probe, during which the cluster may have no quorum. */
+    @Test
+    void rejectionSkipsATermThatTheLeaderCannotHave() {
+        List<Entry> entries = new ArrayList<>();
+        for (int index = 1; index <= 1000; index++) {
+            entries.add(new Entry(index, index <= 10 ? 1 : 3, false, 0, new byte[8]));
+        }
+        follower.start(null, 1);
+        receive(new AppendRequest(3, 0, 0, 5, 0, entries));
+        receive(new AppendRequest(4, 1000, 2, 5, 0, List.of()));
+        assertThat(responses).containsExactly(new RaftMessage.AppendRejected(4, 1000, 10, 1));
+    }
+
     @Test
     void heartbeatGetsOneResponse() {
         follower.start(null, 1);
