@@ -119,6 +119,8 @@ class ArchitectureTest {
                         INTERNAL + "wire..",
                         INTERNAL + "queue..",
                         "javax.management..",
+                        "javax.xml.parsers..",
+                        "org.xml.sax..",
                         "org.slf4j..",
                         API,
                         INTERNAL + "text..",

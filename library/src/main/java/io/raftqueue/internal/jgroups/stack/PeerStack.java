@@ -3,6 +3,8 @@ package io.raftqueue.internal.jgroups.stack;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerLinks;
 import io.raftqueue.internal.net.PeerPort;
+import java.io.IOException;
+import java.net.BindException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -125,7 +127,14 @@ public final class PeerStack implements AutoCloseable {
         for (Iterator<Protocol> upward = forked.descendingIterator(); upward.hasNext(); ) {
             upward.next().start();
         }
-        channel.connect(CLUSTER);
+        try {
+            channel.connect(CLUSTER);
+        } catch (BindException e) {
+            throw new IOException(
+                    "the JGroups stack cannot listen (" + e.getMessage()
+                            + "): choose another Raft address or bind_port, or stop what uses it",
+                    e);
+        }
         this.onDisconnect = onDisconnect;
         carrier.onDisconnect(onDisconnect);
         main.addChannelListener(mainListener);

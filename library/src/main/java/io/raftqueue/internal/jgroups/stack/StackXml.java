@@ -5,6 +5,8 @@ import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +15,7 @@ import org.jgroups.JChannel;
 import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
 import org.jgroups.conf.XmlConfigurator;
+import org.jgroups.conf.XmlNode;
 import org.jgroups.protocols.TP;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.DefaultThreadFactory;
@@ -58,7 +61,7 @@ public record StackXml(String location) implements StackSource {
     }
 
     @Override
-    public JChannel open(String name, PeerEndpoint endpoint) throws Exception {
+    public JChannel open(String name, PeerEndpoint endpoint) {
         ProtocolStackConfigurator xml = read();
         ProtocolConfiguration transport = xml.getProtocolStack().get(0);
         Map<String, String> properties = transport.getProperties();
@@ -70,6 +73,16 @@ public record StackXml(String location) implements StackSource {
         } else {
             defaultToEndpoint(properties, endpoint);
         }
+        try {
+            return newChannel(xml, name);
+        } catch (Exception e) {
+            throw new IllegalStateException(
+                    "cannot create the JGroups stack " + location + " (" + e.getMessage() + "): correct its settings",
+                    e);
+        }
+    }
+
+    private static JChannel newChannel(ProtocolStackConfigurator xml, String name) throws Exception {
         return new JChannel(new ProtocolStackConfigurator() {
                     @Override
                     public String getProtocolStackString() {
@@ -106,15 +119,16 @@ public record StackXml(String location) implements StackSource {
         }
     }
 
-    private ProtocolStackConfigurator read() {
+    ProtocolStackConfigurator read() {
         try (InputStream in = openXml()) {
-            ProtocolStackConfigurator xml = XmlConfigurator.getInstance(in);
-            if (xml.getProtocolStack().isEmpty()) {
+            XmlNode root = XmlTree.parse(in);
+            if (root.getChildren() == null) {
                 throw new IOException("it has no protocols");
             }
+            ProtocolStackConfigurator xml = new XmlConfigurator(XmlConfigurator.parseProtocols(root)) {};
             xml.getProtocolStack().forEach(ProtocolConfiguration::substituteVariables);
             return xml;
-        } catch (IOException | RuntimeException e) {
+        } catch (Exception e) {
             throw new IllegalStateException(
                     "cannot read the JGroups stack " + location + " (" + e.getMessage()
                             + "): give an XML file with a <config> element",
@@ -125,9 +139,13 @@ public record StackXml(String location) implements StackSource {
     private InputStream openXml() throws IOException {
         String resource = location.replaceFirst("^classpath:/?", "");
         if (!equals(SHIPPED) && resource.equals(location)) {
-            Path file = Path.of(location.replaceFirst("^file:", ""));
+            Path file = file();
             if (Files.exists(file)) {
                 return Files.newInputStream(file);
+            }
+            if (isSampleOfJGroups(resource)) {
+                throw new IOException("there is no file " + file.toAbsolutePath()
+                        + "; for the resource in the jar of JGroups, write classpath:" + resource);
             }
         }
         InputStream in = Util.getResourceAsStream(resource, StackXml.class);
@@ -135,6 +153,21 @@ public record StackXml(String location) implements StackSource {
             throw new IOException("there is no such file or resource");
         }
         return in;
+    }
+
+    private Path file() {
+        return location.startsWith("file:/")
+                ? Path.of(URI.create(location.replace(" ", "%20")))
+                : Path.of(location.replaceFirst("^file:", ""));
+    }
+
+    /** Samples such as tcp.xml have the names that users give their files, but none of their encryption. */
+    private static boolean isSampleOfJGroups(String resource) {
+        URL found = StackXml.class.getResource("/" + resource);
+        String library = String.valueOf(JChannel.class.getResource("JChannel.class"));
+        return found != null
+                && !resource.contains("/")
+                && found.toString().equals(library.replace("org/jgroups/JChannel.class", resource));
     }
 
     private Class<?> classOf(ProtocolConfiguration protocol) {

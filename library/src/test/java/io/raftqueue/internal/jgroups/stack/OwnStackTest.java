@@ -15,6 +15,8 @@ import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -214,6 +216,22 @@ class OwnStackTest {
                 Stacks.shipped().replace("RaftPortTransport ", "RaftPortTransport diag.enabled=\"true\" "),
                 true,
                 "remove diag.enabled");
+    }
+
+    @Test
+    void failedStartNamesTheRemedyAndCanBeRepeated() throws Exception {
+        String xml = file(tcp.replace("frag_size", "frag_sise"));
+        cluster.with((node, builder) -> builder.jgroupsStack(xml));
+        assertThatThrownBy(() -> cluster.startAt(1, RaftNodeBuilder::standalone))
+                .hasMessageContainingAll(xml, "frag_sise", "correct its settings");
+        file(tcp);
+        try (var taken = new ServerSocket(cluster.port(1), 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> cluster.startAt(1, RaftNodeBuilder::standalone))
+                    .hasMessageContainingAll(String.valueOf(taken.getLocalPort()), "stop what uses it");
+        }
+        cluster.startAt(1, RaftNodeBuilder::standalone);
+        cluster.queue(1).send("one");
+        assertThat(cluster.queue(1).poll()).isEqualTo("one");
     }
 
     @Test
