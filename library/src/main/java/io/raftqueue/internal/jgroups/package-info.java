@@ -1,5 +1,6 @@
 /**
- * The JGroups channel of a node; no other package imports JGroups. The channel has two protocols: {@code PeerTransport}
+ * The JGroups channel of a node. The subpackages {@code raft} and {@code stack} are the jgroups-raft engine; this one
+ * has what both engines share, and the facade of the built-in one. Its channel has two protocols: {@code PeerTransport}
  * at the bottom carries frames of bytes, and {@code RaftProtocol} above it replaces the {@code RAFT} of jgroups-raft.
  * So a {@code RaftHandle} works on a node: it shows the real state, and rejects unsupported operations with an
  * explanation.
