@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.management.Attribute;
 import javax.management.AttributeNotFoundException;
@@ -95,10 +96,13 @@ class ShippedStackTest {
                     .isInstanceOf(AttributeNotFoundException.class);
             assertThatThrownBy(() -> beans.invoke(carrier, "resetStatistics", null, null))
                     .isInstanceOf(ReflectionException.class);
-            assertThat(Thread.getAllStackTraces().keySet())
-                    .filteredOn(thread -> thread.getName().contains(",raftqueue,node0"))
-                    .isNotEmpty()
-                    .allMatch(Thread::isDaemon);
+            var pooled = new CompletableFuture<Thread>();
+            Stacks.channelOf(cluster.node(1))
+                    .getProtocolStack()
+                    .getTransport()
+                    .getTimer()
+                    .execute(() -> pooled.complete(Thread.currentThread()));
+            assertThat(pooled.get().isDaemon()).isTrue();
         }
         assertThat(beans.queryNames(protocols, null)).isEmpty();
     }
