@@ -121,6 +121,15 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     }
 
     @Test
+    void aRedriveOfTheDeadLetterQueueNamesItsSources() {
+        CommandRun run = run("redrive", parked.name());
+
+        assertThat(run.code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(run.err()).contains("\"queue redrive " + name + "\"", other.name());
+        assertThat(parked()).hasSize(4);
+    }
+
+    @Test
     void aFullQueueLosesNothing() {
         queue.configure(settings -> settings.maxMessages(2));
 

@@ -80,7 +80,11 @@ public final class RedriveCommand extends SingleQueueCommand {
             status = redrives.follow(status);
         }
         print(status);
-        return Redrives.isActive(status) || status.path("redriven").asLong() > 0 ? 0 : CommandFailure.NOT_FOUND;
+        if (Redrives.isActive(status) || status.path("redriven").asLong() > 0) {
+            return 0;
+        }
+        redrives.suggestSources();
+        return CommandFailure.NOT_FOUND;
     }
 
     private String query() {

@@ -98,6 +98,17 @@ record Redrives(ClusterClient client, String queue, Output out) {
         throw CommandFailure.runtime("redrive " + id + " has ended, and later ones have replaced its result");
     }
 
+    /** Users of SQS name the dead-letter queue, whereas a redrive belongs to the queue in which the messages died. */
+    void suggestSources() throws InterruptedException {
+        for (JsonNode source : client.get("/queues").json().path("queues")) {
+            if (source.path("settings").path("deadLetterQueue").asText().equals(queue)) {
+                String name = source.path("name").asText();
+                out.note(queue + " is the dead-letter queue of " + name + ": \"queue redrive " + name
+                        + "\" returns those dead letters");
+            }
+        }
+    }
+
     static boolean isActive(JsonNode status) {
         return Set.of("running", "waiting").contains(status.path("state").asText());
     }
