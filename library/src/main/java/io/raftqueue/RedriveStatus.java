@@ -14,7 +14,7 @@ public interface RedriveStatus {
     enum State {
         /** It is redriving messages. */
         RUNNING,
-        /** Its target is full. It continues by itself when there is capacity. */
+        /** Its target is full, or the nodes lack disk space or heap. It continues by itself when there is capacity. */
         WAITING,
         /** It has examined all messages. */
         COMPLETED,

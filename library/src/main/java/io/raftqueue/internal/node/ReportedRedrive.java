@@ -17,7 +17,7 @@ record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
     public State state() {
         return switch (progress.state()) {
             case RUNNING -> State.RUNNING;
-            case TARGET_FULL -> State.WAITING;
+            case TARGET_FULL, DISK_FULL, HEAP_FULL -> State.WAITING;
             case COMPLETED -> State.COMPLETED;
             case CANCELLED -> State.CANCELLED;
             case TARGET_DELETED, ORIGIN_UNKNOWN -> State.FAILED;
@@ -33,6 +33,9 @@ record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
     public @Nullable String reason() {
         return switch (progress.state()) {
             case TARGET_FULL -> "the target queue is full: consume its messages, or raise its limit";
+            case DISK_FULL -> "the leader or a majority of the nodes has a nearly full disk: free some space there";
+            case HEAP_FULL ->
+                "the target queue has used up its share of the heap: consume its messages, or give all nodes more heap";
             case TARGET_DELETED -> "the target queue was deleted: start another redrive for the remaining messages";
             case ORIGIN_UNKNOWN ->
                 "some messages did not come from a source of this dead-letter queue: give them a destination";

@@ -49,6 +49,7 @@ public final class RedrivePage {
 
     private final StartRedrive plan;
     private final RedriveStep.Basis basis;
+    private final RedriveProgress.State state;
 
     /** Whether the messages are dead letters of the queue itself. */
     private final boolean inQueue;
@@ -68,6 +69,7 @@ public final class RedrivePage {
     RedrivePage(
             StartRedrive plan,
             RedriveStep.Basis basis,
+            RedriveProgress.State state,
             boolean inQueue,
             List<StoredMessage> messages,
             long endId,
@@ -75,6 +77,7 @@ public final class RedrivePage {
             List<Target> targets) {
         this.plan = plan;
         this.basis = basis;
+        this.state = state;
         this.inQueue = inQueue;
         this.messages = messages;
         this.endId = endId;
@@ -82,8 +85,12 @@ public final class RedrivePage {
         this.targets = targets;
     }
 
-    /** Whether the messages stay in their queue, so that no body is written. */
-    public boolean isInPlace() {
+    /** Whether the step may write bodies. */
+    public boolean mayMove() {
+        return !messages.isEmpty() && !isInPlace();
+    }
+
+    private boolean isInPlace() {
         return inQueue && plan.toOrigin();
     }
 
@@ -104,7 +111,14 @@ public final class RedrivePage {
             return null;
         }
         long nextId = examined < messages.size() ? messages.get(examined).id() : endId;
-        return new RedriveStep(plan.queue(), basis, nextId, examined, selected, moved);
+        return new RedriveStep(plan.queue(), basis, nextId, examined, selected, moved, RedriveStep.Shortage.NONE);
+    }
+
+    /** Returns a step that only records why a page that {@link #mayMove} has to wait, or null if that is recorded. */
+    public @Nullable RedriveStep stall(RedriveStep.Shortage shortage) {
+        return state == shortage.state
+                ? null
+                : new RedriveStep(plan.queue(), basis, messages.get(0).id(), 0, List.of(), List.of(), shortage);
     }
 
     private boolean hasRoom() {

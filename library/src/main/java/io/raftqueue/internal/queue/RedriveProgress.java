@@ -38,10 +38,14 @@ public record RedriveProgress(
         CANCELLED,
         TARGET_DELETED,
         /** Has moved all messages but those whose origin is not among its targets. */
-        ORIGIN_UNKNOWN;
+        ORIGIN_UNKNOWN,
+        /** Waits for disk space, because a move writes the body again. */
+        DISK_FULL,
+        /** Waits for heap, which each message needs in the target. */
+        HEAP_FULL;
 
         public boolean hasEnded() {
-            return this != RUNNING && this != TARGET_FULL;
+            return this != RUNNING && this != TARGET_FULL && this != DISK_FULL && this != HEAP_FULL;
         }
     }
 

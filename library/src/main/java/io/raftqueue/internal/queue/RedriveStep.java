@@ -14,10 +14,32 @@ import java.util.function.LongConsumer;
  * @param examined the number of messages that the leader looked at
  * @param selected those that the task is about, in id order
  * @param moved the bodies of the selected messages that {@linkplain Selected#moves move}, in the same order
+ * @param shortage why the leader examined nothing. It is replicated so that every node can report it
  */
 public record RedriveStep(
-        String queue, Basis basis, long nextId, int examined, List<Selected> selected, List<Rewritten> moved)
+        String queue,
+        Basis basis,
+        long nextId,
+        int examined,
+        List<Selected> selected,
+        List<Rewritten> moved,
+        Shortage shortage)
         implements Command {
+    private static final List<Shortage> SHORTAGES = List.of(Shortage.values());
+
+    /** What the nodes lack for a move. The order is that of the wire format. */
+    public enum Shortage {
+        NONE(RedriveProgress.State.RUNNING),
+        DISK(RedriveProgress.State.DISK_FULL),
+        HEAP(RedriveProgress.State.HEAP_FULL);
+
+        final RedriveProgress.State state;
+
+        Shortage(RedriveProgress.State state) {
+            this.state = state;
+        }
+    }
+
     /**
      * The state from which a step was prepared.
      *
@@ -62,6 +84,7 @@ public record RedriveStep(
         out.accept(basis.task);
         out.accept(basis.steps);
         out.accept(basis.readAtIndex);
+        out.accept(SHORTAGES.indexOf(shortage));
         out.accept(nextId);
         out.accept(examined);
         out.accept(selected.size());
@@ -81,6 +104,7 @@ public record RedriveStep(
                 in.getNumber("id of a redrive"),
                 in.getNumber("steps of a redrive"),
                 in.getNumber("index of a step"));
+        Shortage shortage = SHORTAGES.get((int) in.getVarint(0, SHORTAGES.size() - 1, "shortage"));
         long nextId = in.getNumber("next id of a redrive");
         int examined = in.getSmallNumber("examined messages");
         List<Selected> selected = new ArrayList<>();
@@ -89,7 +113,7 @@ public record RedriveStep(
                     new Selected(in.getNumber("id"), in.getSmallNumber("position"), in.getSmallNumber("target") - 1));
         }
         List<Rewritten> moved = selected.stream().anyMatch(Selected::moves) ? Rewritten.readAll(in, bodies) : List.of();
-        return new RedriveStep(queue, basis, nextId, examined, selected, moved);
+        return new RedriveStep(queue, basis, nextId, examined, selected, moved, shortage);
     }
 
     @Override
@@ -107,7 +131,7 @@ public record RedriveStep(
         return true;
     }
 
-    /** The leader checks its disk before it reads the bodies. */
+    /** The leader checks the disks before it reads the bodies. */
     @Override
     public boolean needsDiskSpace() {
         return false;

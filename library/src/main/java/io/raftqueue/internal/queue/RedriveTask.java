@@ -143,8 +143,9 @@ final class RedriveTask {
     private boolean isStillBlocked(Queues queues) {
         QueueData source = source(queues);
         QueueData target = queues.find(plan.targets().get(fullTarget));
-        return source != null
-                && source.find(remaining().next) != null
+        StoredMessage waiting = source == null ? null : source.find(remaining().next);
+        return waiting != null
+                && waiting.state().isDead() == isInQueue()
                 && target != null
                 && !neverFits(target, waitingBytes)
                 && !target.hasCapacityFor(1, waitingBytes);
@@ -164,6 +165,7 @@ final class RedriveTask {
                 plan,
                 new RedriveStep.Basis(
                         Objects.requireNonNull(queues.find(plan.queue())).uid(), progress.id(), steps, appliedIndex),
+                progress.state(),
                 isInQueue(),
                 messages,
                 messages.size() == limit ? messages.get(limit - 1).id() + 1 : remaining().end,
@@ -190,7 +192,7 @@ final class RedriveTask {
             return;
         }
         steps++;
-        progress = progress.with(State.RUNNING);
+        progress = progress.with(step.shortage().state);
         long movedBefore = progress.moved();
         QueueData source = source(batch.queues);
         RedriveStep.Selected stop = source == null ? null : applyAll(step, source, batch);

@@ -39,7 +39,7 @@ final class DeadLetterMover {
         }
         checkedAt = now;
         MoveDeadLetters.Candidates found = core.state().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
-        if (found != null && !core.disk.stats().belowWatermark()) { // a move writes the bodies again
+        if (found != null && moving.mayWriteBodies(now)) { // a move writes the bodies again
             lastQueue = found.queue();
             moving.prepareAndSubmit(() -> read(found));
         }

@@ -30,6 +30,12 @@ final class OwnCommand {
         return latest.isCompletedExceptionally();
     }
 
+    /** Whether the leader and a majority have the disk space that a send would need. */
+    boolean mayWriteBodies(long now) {
+        return !core.disk.stats().belowWatermark()
+                && !core.membership.health().storageFull(core.consensus.configuration(), core.consensus.leader(), now);
+    }
+
     void submit(Command command, long now) {
         latest = new CompletableFuture<>();
         submit(command, latest, now);

@@ -3,6 +3,8 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.RedrivePage;
+import io.raftqueue.internal.queue.RedriveStep;
+import io.raftqueue.internal.queue.RedriveStep.Shortage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -49,17 +51,32 @@ final class RedriveDriver {
             pauseNanos = MIN_PAUSE_NANOS;
             since = now;
             RedrivePage page = core.state().findRedrivePage(turn++, core.wallClock.millis(), PAGE_SIZE);
-            if (page != null && hasCapacityFor(page)) {
-                stepping = true;
-                step.prepareAndSubmit(() -> page.prepare(this::read));
+            if (page != null) {
+                advance(page, now);
             }
         }
     }
 
-    private boolean hasCapacityFor(RedrivePage page) {
-        return page.isInPlace()
-                || (!core.disk.stats().belowWatermark()
-                        && page.growingTargets().stream().noneMatch(core.heap::refusesSends));
+    private void advance(RedrivePage page, long now) {
+        Shortage shortage = shortage(page, now);
+        if (shortage == Shortage.NONE) {
+            stepping = true;
+            step.prepareAndSubmit(() -> page.prepare(this::read));
+            return;
+        }
+        RedriveStep stall = page.stall(shortage);
+        if (stall != null) {
+            step.submit(stall, now);
+        }
+    }
+
+    private Shortage shortage(RedrivePage page, long now) {
+        if (!page.mayMove()) {
+            return Shortage.NONE;
+        } else if (!step.mayWriteBodies(now)) {
+            return Shortage.DISK;
+        }
+        return page.growingTargets().stream().anyMatch(core.heap::refusesSends) ? Shortage.HEAP : Shortage.NONE;
     }
 
     private @Nullable MessageBody read(long bodyQueue, long body) {

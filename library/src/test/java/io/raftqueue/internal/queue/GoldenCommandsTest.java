@@ -220,7 +220,8 @@ class GoldenCommandsTest {
                                 302,
                                 9,
                                 List.of(new RedriveStep.Selected(7, 1, -1), new RedriveStep.Selected(300, 4, 0)),
-                                List.of(new DeliveryCommand.Rewritten(300, 6, 300, hi())))));
+                                List.of(new DeliveryCommand.Rewritten(300, 6, 300, hi())),
+                                RedriveStep.Shortage.NONE)));
         batches.put("cancel-redrive", batch(8, new CancelRedrive("q", 2)));
         assertPinned("/golden/commands-v8.txt", batches);
     }

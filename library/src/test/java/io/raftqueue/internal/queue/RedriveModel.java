@@ -137,7 +137,11 @@ final class RedriveModel {
             return;
         }
         task.steps++;
-        task.state = State.RUNNING;
+        task.state = switch (step.shortage()) {
+            case NONE -> State.RUNNING;
+            case DISK -> State.DISK_FULL;
+            case HEAP -> State.HEAP_FULL;
+        };
         Pass pass = task.passes.remove();
         long next = step.nextId();
         int examined = step.examined();

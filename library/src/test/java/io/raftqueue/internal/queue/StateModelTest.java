@@ -723,7 +723,13 @@ class StateModelTest {
         private Command redriveCommand(String queue) {
             RedrivePage page = state.findRedrivePage(index, time(), 1 + random.nextInt(4));
             if (page != null) {
-                steps.add(page.prepare((bodyQueue, body) -> bodies.get(List.of(bodyQueue, body))));
+                RedriveStep stall = page.mayMove() && index % 7 == 0
+                        ? page.stall(index % 2 == 0 ? RedriveStep.Shortage.DISK : RedriveStep.Shortage.HEAP)
+                        : null;
+                steps.add(
+                        stall != null
+                                ? stall
+                                : page.prepare((bodyQueue, body) -> bodies.get(List.of(bodyQueue, body))));
             }
             if (page != null && random.nextInt(3) > 0) {
                 return steps.get(Math.max(0, steps.size() - 1 - random.nextInt(5) / 3));

@@ -97,7 +97,7 @@ final class MoveTaskActions {
 
     private static Struct describe(SqsRequest request, ReplicatedQueueStats queue, RedriveProgress task) {
         String status = switch (task.state()) {
-            case RUNNING, TARGET_FULL -> "RUNNING";
+            case RUNNING, TARGET_FULL, DISK_FULL, HEAP_FULL -> "RUNNING";
             case COMPLETED -> "COMPLETED";
             case CANCELLED -> "CANCELLED";
             case TARGET_DELETED, ORIGIN_UNKNOWN -> "FAILED";
