@@ -60,7 +60,7 @@ final class NameIndex {
         return holder == null || holder.state == StoredState.LEASED ? null : holder;
     }
 
-    /** Returns the newest leased message with this name, or null. */
+    /** Returns the holder of this name if it is leased, or else the newest leased message that lost it, or null. */
     @Nullable
     TrackedMessage leased(UUID name) {
         TrackedMessage holder = holder(name);

@@ -232,6 +232,10 @@ final class ReferenceModel {
         }
 
         long leasedId(String name) {
+            Message holder = holder(name);
+            if (holder != null && holder.state == StoredState.LEASED) {
+                return holder.id;
+            }
             return in(state -> state == StoredState.LEASED).stream()
                     .filter(message -> name.equals(message.name))
                     .mapToLong(message -> message.id)
