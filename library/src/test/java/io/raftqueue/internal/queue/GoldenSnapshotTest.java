@@ -273,7 +273,7 @@ class GoldenSnapshotTest {
         apply(state, 8, 6, new StartRedrive("q", false, "q", false, List.of("a"), List.of(), null, 100, 9));
         apply(state, 8, 7, state.findRedrivePage(0, 7_000, 1).prepare((bodyQueue, body) -> message(5, 3_000)));
 
-        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/snapshots-v8.txt").bytes("redrives"));
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/redrives-v8.txt").bytes("redrives"));
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
