@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.spi.SizeLimit;
 
 /** Checks new messages for one queue against the size limits of this node or client. */
 final class MessageLimits {
@@ -22,16 +23,16 @@ final class MessageLimits {
      * @param number see {@link Payloads#describe}
      */
     void check(MessageBody message, int number) {
-        if (message.size() > maxMessageBytes) {
+        SizeLimit exceeded = SizeLimit.exceededBy(message, maxMessageBytes);
+        if (exceeded == SizeLimit.PAYLOAD) {
             throw new MessageTooLargeException(
                     Payloads.describe(number, "the message") + " for queue " + queue + " has " + message.size()
                             + " bytes, more than the limit of " + maxMessageBytes
                             + " (maxMessageBytes); it was not sent: send a reference, or raise the limit");
-        }
-        long metadataLength = message.metadataLength();
-        if (metadataLength > MessageBody.MAX_METADATA_LENGTH) {
+        } else if (exceeded == SizeLimit.METADATA) {
             throw new MessageTooLargeException("the headers and content type of "
-                    + Payloads.describe(number, "the message") + " for queue " + queue + " have " + metadataLength
+                    + Payloads.describe(number, "the message") + " for queue " + queue + " have "
+                    + message.metadataLength()
                     + " characters, more than the limit of " + MessageBody.MAX_METADATA_LENGTH + "; it was not sent");
         }
     }

@@ -5,6 +5,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -98,7 +99,7 @@ final class MessageEncoder {
         if (requestTrace != null && system.isEmpty()) {
             headers.put(ReservedHeaders.REQUEST_TRACE, requestTrace);
             MessageBody traced = body.withHeaders(headers);
-            body = traced.metadataLength() <= MessageBody.MAX_METADATA_LENGTH ? traced : body;
+            body = SizeLimit.exceededBy(traced, maxPayloadBytes) == null ? traced : body;
         }
         return new Encoded(
                 new OutgoingMessage(body, delayMillis(entry), -1),
@@ -206,12 +207,13 @@ final class MessageEncoder {
         return millis;
     }
 
-    /** The node checks these too, but would fail the whole batch. */
+    /** Asks for each entry, because the send would fail the whole batch. */
     private void checkNodeLimits(MessageBody body) {
-        if (body.size() > maxPayloadBytes) {
+        SizeLimit exceeded = SizeLimit.exceededBy(body, maxPayloadBytes);
+        if (exceeded == SizeLimit.PAYLOAD) {
             throw invalid("the body has " + body.size() + " bytes, more than the node's limit of " + maxPayloadBytes
                     + " (maxMessageBytes)");
-        } else if (body.metadataLength() > MessageBody.MAX_METADATA_LENGTH) {
+        } else if (exceeded == SizeLimit.METADATA) {
             throw invalid("the attributes take " + body.metadataLength() + " characters, more than the limit of "
                     + MessageBody.MAX_METADATA_LENGTH);
         }

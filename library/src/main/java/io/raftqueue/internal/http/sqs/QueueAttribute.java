@@ -31,7 +31,7 @@ enum QueueAttribute {
     KMS_DATA_KEY_REUSE_PERIOD("KmsDataKeyReusePeriodSeconds"),
     MANAGED_SSE_ENABLED("SqsManagedSseEnabled");
 
-    static final int MAX_VISIBILITY_SECONDS = 43_200;
+    static final int MAX_VISIBILITY_SECONDS = (int) (Setting.LEASE.max() / 1000);
     static final int MAX_DELAY_SECONDS = 900;
     static final int MAX_WAIT_SECONDS = 20;
     static final int MAX_RETENTION_SECONDS = 1_209_600;

@@ -1,0 +1,20 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.internal.queue.MessageBody;
+import org.jspecify.annotations.Nullable;
+
+/** The limits of a node on one new message. Each interface words the refusal itself. */
+public enum SizeLimit {
+    /** The node's {@code maxMessageBytes}. */
+    PAYLOAD,
+    /** {@link MessageBody#MAX_METADATA_LENGTH}. */
+    METADATA;
+
+    /** Returns the first limit that the message exceeds, or null. */
+    public static @Nullable SizeLimit exceededBy(MessageBody message, int maxMessageBytes) {
+        if (message.size() > maxMessageBytes) {
+            return PAYLOAD;
+        }
+        return message.metadataLength() > MessageBody.MAX_METADATA_LENGTH ? METADATA : null;
+    }
+}
