@@ -19,11 +19,13 @@ import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StartRedrive;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RefusedRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -215,11 +217,36 @@ final class ReplicatedRawQueues implements RawQueues {
         if (accept == Accept.UNEXPIRED) {
             return settle(receipts, (uid, deliveries) -> new DeliveryCommand.AckLeased(queue, uid, deliveries));
         }
+        if (!acceptsAny(accept)) {
+            return settle(receipts, (uid, deliveries) -> new DeliveryCommand.Ack(queue, uid, deliveries));
+        }
         return settle(
-                receipts,
-                (uid, deliveries) -> acceptsAny(accept)
-                        ? new SettleAnyDelivery(queue, uid, deliveries, SettleAnyDelivery.ACK)
-                        : new DeliveryCommand.Ack(queue, uid, deliveries));
+                        receipts,
+                        (uid, deliveries) -> new SettleAnyDelivery(queue, uid, deliveries, SettleAnyDelivery.ACK))
+                .thenCompose(outcomes -> findKept(queue, receipts, outcomes));
+    }
+
+    private CompletableFuture<List<Settled>> findKept(String queue, List<String> receipts, List<Settled> outcomes) {
+        List<CompletableFuture<Settled>> all = new ArrayList<>(outcomes.size());
+        for (int i = 0; i < outcomes.size(); i++) {
+            all.add(
+                    outcomes.get(i) == Settled.STALE
+                            ? keptOrStale(queue, node.receipts.read(receipts.get(i)))
+                            : CompletableFuture.completedFuture(outcomes.get(i)));
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<Settled> keptOrStale(String queue, Receipts.ParsedReceipt receipt) {
+        long id = receipt.delivery().id();
+        return node.backend
+                .messages(queue, EnumSet.allOf(StoredState.class), id, 1)
+                .thenApply(found -> {
+                    boolean kept = found.queueUid() == receipt.queueUid()
+                            && found.messages().stream().anyMatch(message -> message.id() == id);
+                    return kept ? Settled.KEPT : Settled.STALE;
+                });
     }
 
     private boolean acceptsAny(Accept accept) {

@@ -98,6 +98,8 @@ public interface RawQueues {
         DONE,
         /** The message has been redelivered, dead-lettered or removed, or belongs to another queue. */
         STALE,
+        /** Stale, and the message is still in the queue. Only an ack that accepts {@link Accept#ANY} tells the two apart. */
+        KEPT,
         /** This cluster did not issue the receipt. */
         INVALID
     }

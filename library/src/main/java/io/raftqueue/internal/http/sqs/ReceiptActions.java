@@ -106,9 +106,9 @@ final class ReceiptActions {
         return queue.settings().get(Setting.PIPELINED_RECEIVES) == 1 ? Accept.UNEXPIRED : Accept.LATEST;
     }
 
-    /** In a standard queue, deleting with a stale receipt succeeds and changes nothing. Repeating a delete always does. */
+    /** In a standard queue, any receipt of a message that has left it succeeds. Repeating a delete always does. */
     private static @Nullable SqsException deleteError(ReplicatedQueueStats queue, String receipt, Settled result) {
-        return result == Settled.STALE && QueueAttribute.isFifo(queue)
+        return result == Settled.KEPT || (result == Settled.STALE && QueueAttribute.isFifo(queue))
                 ? Struct.invalid(Field.RECEIPT_HANDLE, receipt, "The receipt handle has expired.")
                 : handleError(receipt, result);
     }

@@ -357,4 +357,35 @@ class SqsMessageLifeTest {
         assertThat(delete("q.fifo", receiveAndTimeOut("q.fifo"))).isEmpty();
         assertThat(stored("q.fifo")).isZero();
     }
+
+    @Test
+    void earlierHandleOfAGroupedMessageIsRefusedWhileTheMessageExists() throws IOException {
+        sqs.create("q", "");
+        sqs.node.queue("q", PayloadCodec.string()).send("m", SendOptions.none().group("g"));
+        JsonNode slow = receiveAndTimeOut("q");
+        JsonNode second = receive("q");
+        sqs.send("q", "");
+
+        assertThat(delete("q", slow).path("__type").asText()).startsWith(INVALID);
+
+        assertThat(stored("q")).isEqualTo(2);
+        assertThat(List.of(delete("q", second), delete("q", slow))).allMatch(JsonNode::isEmpty);
+        assertThat(stored("q")).isEqualTo(1);
+    }
+
+    @Test
+    void handleFromBeforeARequeueIsRefused() throws IOException {
+        RaftQueue<String> queue = sqs.node.queue("q", PayloadCodec.string());
+        queue.configure(settings -> settings.maxDeliveries(1));
+        sqs.send("q", "");
+        JsonNode slow = receiveAndTimeOut("q");
+        queue.deadLetters().requeueFirst(1);
+
+        String entries = "{'Entries':[{'Id':'a','ReceiptHandle':" + slow.get("ReceiptHandle") + "}]}";
+        assertThat(sqs.call("DeleteMessageBatch", "q", entries)
+                        .at("/Failed/0/Message")
+                        .asText())
+                .endsWith("The receipt handle has expired.");
+        assertThat(stored("q")).isEqualTo(1);
+    }
 }
