@@ -33,6 +33,9 @@ public interface ClientBackend extends QueueBackend {
     CompletableFuture<Result> leaseOnArrival(
             Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late);
 
+    /** Fails with NotAllowedException unless this client may receive from the queue. Changes nothing, and never blocks. */
+    CompletableFuture<Void> checkMayReceive(String queue, long deadlineNanos);
+
     /** Whether a server has reported the {@link #formatLevel}. Until then it is the lowest that clients work with. */
     boolean knowsFormatLevel();
 

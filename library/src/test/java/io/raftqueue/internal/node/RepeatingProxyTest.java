@@ -9,6 +9,7 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.StorageFullException;
@@ -23,7 +24,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,6 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RepeatingProxyTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final StubServer proxy = StubServer.withRule(this::forward);
+    private volatile boolean older;
+    private String browseToken;
     private HttpAdapter http;
     private RaftQueueClient client;
     private RaftQueue<String> queue;
@@ -46,6 +52,7 @@ class RepeatingProxyTest {
     void start(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("access.txt"));
         String token = AccessFile.addToken(file, "shop", List.of("admin", "orders"));
+        browseToken = AccessFile.addToken(file, "reader", List.of("browse"));
         http = HttpAdapter.builder(fixture.node)
                 .address("localhost:0")
                 .access(file)
@@ -65,12 +72,20 @@ class RepeatingProxyTest {
     }
 
     private byte[] forward(int connection, byte[] request) throws IOException {
+        if (older && ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.Resolve) {
+            return StubServer.proxyResponse(400);
+        }
         return StubServer.forward(http.address(), request);
     }
 
+    /** An older cluster gets questions as commands for the same position, to which the rule does not apply. */
     private void onCommands(StubServer.Rule rule) {
+        Set<List<Long>> seen = ConcurrentHashMap.newKeySet();
         proxy.rule = (connection, request) ->
-                ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.Apply
+                ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.Apply apply
+                                && (!older
+                                        || seen.add(List.of(
+                                                apply.session(), apply.batch().serial(), (long) apply.firstPosition())))
                         ? rule.respond(connection, request)
                         : forward(connection, request);
     }
@@ -193,14 +208,58 @@ class RepeatingProxyTest {
         assertThat(stored()).containsExactly("a", "b");
     }
 
-    @Test
-    void olderClusterLeavesTheOutcomeUnknown() {
+    /** Release 0.3.0 does not know the request that asks for an outcome. */
+    private void useOlderCluster() {
         fixture.replica.formatLevel(CommandCodec.LEVEL_7);
-        onSecondCopy(nodeRejects(new StorageFullException("no room")));
+        assertThat(queue.size()).isEqualTo(2);
+        older = true;
+    }
 
-        assertThatThrownBy(() -> queue.send("c"))
-                .isInstanceOf(OutcomeUnknownException.class)
-                .hasMessageContaining("no room");
+    @ParameterizedTest
+    @MethodSource("rejections")
+    void olderClusterReturnsTheResultOfTheFirstCopy(RuntimeException rejection) throws InterruptedException {
+        useOlderCluster();
+
+        callsGetTheResultOfTheFirstCopyIfANodeRejectsTheSecond(rejection);
+    }
+
+    @ParameterizedTest
+    @MethodSource("rejections")
+    void olderClusterConfirmsARejection(RuntimeException rejection) throws IOException {
+        useOlderCluster();
+
+        copyThatArrivesAfterTheReportedRejectionIsNotApplied(rejection);
+        assertThatThrownBy(() -> queue.send("c")).isInstanceOf(rejection.getClass());
+    }
+
+    @Test
+    void olderClusterReportsMissingRolesAmongCallsThatSucceed() {
+        useOlderCluster();
+        missingRoleIsStillReportedAsSuch();
+        RaftQueue<String> mails = client.queue("mails", PayloadCodec.string());
+
+        var sends = IntStream.range(0, 30)
+                .mapToObj(i -> (i % 3 == 0 ? queue : mails).sendAsync("m"))
+                .toList();
+
+        for (int i = 0; i < sends.size(); i++) {
+            if (i % 3 == 0) {
+                assertThat(sends.get(i).join()).isEqualTo(3 + i / 3);
+            } else {
+                assertThatThrownBy(sends.get(i)::join).hasCauseInstanceOf(NotAllowedException.class);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {CommandCodec.LEVEL_7, CommandCodec.LEVEL_8})
+    void fullQueueAndFullDiskKeepTheirExceptions(int level) {
+        fixture.replica.formatLevel(level);
+        queue.configure(settings -> settings.maxMessages(2));
+        assertThatThrownBy(() -> queue.send("c")).isInstanceOf(QueueFullException.class);
+
+        fixture.replica.full(true);
+        assertThatThrownBy(() -> queue.send("c")).isInstanceOf(StorageFullException.class);
     }
 
     @Test
@@ -232,5 +291,21 @@ class RepeatingProxyTest {
         };
 
         assertThat(queue.lease(Duration.ofSeconds(20)).payload()).isEqualTo("c");
+    }
+
+    @Test
+    void pollOfAnEmptyQueueNeedsTheRoleHoweverLateALongPollIsRejected() {
+        queue.purge();
+        proxy.rule = (connection, request) ->
+                ClientRequest.decode(StubServer.bodyOf(request)).request().waitMillis() > 0
+                        ? StubServer.proxyResponse(502)
+                        : forward(connection, request);
+
+        try (var reader =
+                RaftQueueClient.builder().to(proxy.address()).token(browseToken).open()) {
+            assertThatThrownBy(reader.queue("orders", PayloadCodec.string())::poll)
+                    .isInstanceOf(NotAllowedException.class);
+        }
+        assertThat(queue.poll()).isNull();
     }
 }

@@ -347,6 +347,12 @@ class SameAccessEverywhereTest {
                         .http("POST ~/lease")
                         .java(queue -> queue.leaseAsync(WAIT).join())
                         .sqs("ReceiveMessage", ""),
+                served("lease from a paused queue", WORKERS, "")
+                        .given("paused", "true")
+                        .http("POST ~/lease")
+                        .java(queue -> queue.leaseAsync(Duration.ZERO).join())
+                        .java(RaftQueue::poll)
+                        .sqs("ReceiveMessage", ""),
                 served("ack", WORKERS, "-b:leased")
                         .http("POST ~/deliveries/$receipt/ack")
                         .http("POST ~/deliveries:ack {'receipts':['$receipt']}")

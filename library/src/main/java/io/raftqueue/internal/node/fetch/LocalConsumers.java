@@ -75,8 +75,7 @@ public final class LocalConsumers {
         this.returns = new Returns(backend, timer, lifecycle);
         backend.onArrival(queue -> waitQueuesOf(queue).forEach(WaitingCallers::reevaluate));
         if (client != null) {
-            client.onRejection((queue, reason) ->
-                    waitQueuesOf(queue).forEach(callers -> callers.stop(caller -> caller.waiting, reason)));
+            client.onRejection((queue, reason) -> waitQueuesOf(queue).forEach(callers -> callers.onRejection(reason)));
         }
     }
 

@@ -87,6 +87,9 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean retired;
 
+    /** Whether a server has confirmed that this client has the receive role. */
+    private volatile boolean mayReceive;
+
     WaitingCallers(String queue, FetchMode mode, LocalConsumers consumers) {
         this.queue = queue;
         this.mode = mode;
@@ -351,10 +354,25 @@ final class WaitingCallers {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
             long deadline = caller.deadline; // read under the lock
-            outside.add(() -> Calls.whenDone(
-                    consumers.backend.readBarrier(queue, deadline), (done, failure) -> checked(caller, failure)));
+            outside.add(() -> Calls.whenDone(readBarrier(deadline), (done, failure) -> checked(caller, failure)));
         }
         notWaiting.clear();
+    }
+
+    /** Stats need only the browse role, so a client without the receive role would otherwise just find the queue empty. */
+    private CompletableFuture<Void> readBarrier(long deadline) {
+        CompletableFuture<Void> barrier = consumers.backend.readBarrier(queue, deadline);
+        ClientBackend client = consumers.client;
+        return client == null || mayReceive
+                ? barrier
+                : barrier.thenCompose(done -> client.checkMayReceive(queue, deadline))
+                        .thenRun(() -> mayReceive = true);
+    }
+
+    /** Fails the waiting callers, because a server has refused to let this client receive. */
+    void onRejection(Supplier<RuntimeException> reason) {
+        mayReceive = false;
+        stop(caller -> caller.waiting, reason);
     }
 
     private void checked(Caller<?> caller, @Nullable Throwable failure) {

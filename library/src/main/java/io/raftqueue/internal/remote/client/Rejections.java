@@ -73,7 +73,7 @@ final class Rejections {
      * @param ownRoles whether the client has the role for each call, as far as it knows. Otherwise it asks about a forbidden
      *     call with the role that opened the session
      */
-    ClientRequest.Resolve toResolveRequest(boolean ownRoles) {
+    List<ClientRequest.Resolve.Position> positions(boolean ownRoles) {
         List<ClientRequest.Resolve.Position> positions = new ArrayList<>();
         failures.forEach((index, failure) -> {
             CommandCall call = request.calls.get(index);
@@ -82,7 +82,7 @@ final class Rejections {
                     : request.grant;
             positions.add(new ClientRequest.Resolve.Position(call.position, grant.role(), grant.queue()));
         });
-        return new ClientRequest.Resolve(request.session, request.request, positions);
+        return positions;
     }
 
     /** Without a proxy, only the client's own earlier attempts can have been applied. */
@@ -92,7 +92,7 @@ final class Rejections {
         }
     }
 
-    /** @param resolved the results of {@link #toResolveRequest}; empty if it failed */
+    /** @param resolved the results of the {@link #positions}, as far as they are known */
     void onResolved(List<@Nullable Result> resolved) {
         Iterator<@Nullable Result> results = resolved.iterator();
         for (var each = failures.entrySet().iterator(); each.hasNext(); ) {

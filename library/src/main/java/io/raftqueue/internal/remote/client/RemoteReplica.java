@@ -499,6 +499,12 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     @Override
+    public CompletableFuture<Void> checkMayReceive(String queue, long deadlineNanos) {
+        var request = new ClientRequest.Await(List.of(new ClientRequest.Watch(queue, true)), 0);
+        return sendReadOnly(request, deadlineNanos - clock.nanoTime()).thenAccept(this::onResponse);
+    }
+
+    @Override
     public void watchQueue(String queue, boolean leases) {
         if (!leases || !requests.waitingLeases().isPolling(queue)) {
             requests.watcher().watch(queue, leases);

@@ -11,7 +11,6 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.remote.ClientFailure;
-import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RequestSender {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
-    private static final int MAX_RESOLVE_ATTEMPTS = 5;
 
     private final Servers servers;
     private final Clock clock;
@@ -426,7 +424,8 @@ final class RequestSender {
                 || outcome.failure instanceof MessageTooLargeException) {
             rejections = new Rejections(request, outcome.failure);
         }
-        ServerReply resolved = rejections == null || rejections.isEmpty() ? null : verify(request, rejections);
+        List<ServerReply> resolved =
+                rejections == null || rejections.isEmpty() ? List.of() : verify(request, rejections);
         int queued;
         lock.lock();
         try {
@@ -441,7 +440,7 @@ final class RequestSender {
         try {
             if (rejections != null) {
                 publish(reply);
-                publish(resolved);
+                resolved.forEach(this::publish);
                 request.complete(reply == null ? List.of() : reply.response().results(), rejections);
             } else if (outcome.failure != null) {
                 request.fail(outcome.failure);
@@ -459,41 +458,13 @@ final class RequestSender {
         }
     }
 
-    /** Finds out whether other copies of rejected calls were applied, and returns the response that says so, if any. */
-    private @Nullable ServerReply verify(LaneRequest request, Rejections rejections) {
+    /** Finds out whether other copies of rejected calls were applied, and returns the responses that say so. */
+    private List<ServerReply> verify(LaneRequest request, Rejections rejections) {
         if (!servers.isProxied()) {
             rejections.onDirectConnection();
-            return null;
+            return List.of();
         }
-        ServerReply reply = resolve(request, rejections.toResolveRequest(true));
-        if (reply != null && reply.response().results().isEmpty()) { // for lack of a role
-            reply = resolve(request, rejections.toResolveRequest(false));
-        }
-        rejections.onResolved(reply == null ? List.of() : reply.response().results());
-        return reply;
-    }
-
-    /** Tries a few times, because a node that had no capacity for the calls may have none for the question either. */
-    private @Nullable ServerReply resolve(LaneRequest request, ClientRequest.Resolve resolve) {
-        var exchange = new Exchange(request.exchange.epoch, clock);
-        while (servers.canResolve() && !isStopped() && !request.isUnwanted()) {
-            try {
-                ServerReply reply = servers.attempt(exchange, resolve);
-                if (reply.response().results().stream().allMatch(Objects::nonNull)) {
-                    return reply;
-                }
-            } catch (AttemptFailure e) {
-                LOG.debug("a request for the outcome of rejected calls failed", e);
-            } catch (RuntimeException e) {
-                LOG.debug("the outcome of rejected calls remains unknown", e);
-                break;
-            }
-            if (exchange.attempts >= MAX_RESOLVE_ATTEMPTS) {
-                break;
-            }
-            exchange.backOff(servers.backoffNanos(exchange.attempts));
-        }
-        return null;
+        return new OutcomeQuery(servers, request, () -> !isStopped() && !request.isUnwanted()).resolve(rejections);
     }
 
     /** The callers must be completed even if a listener fails, or fetched messages would be lost. */

@@ -105,7 +105,7 @@ final class ClientWrites {
             queues.add(command.queue());
             results.add(result);
         }
-        return responses.applied(queues, results, i -> CommandChecks.maxFetchMessages(commands.get(i)) > 0, 0);
+        return responses.applied(queues, results, i -> CommandChecks.role(commands.get(i)) == ClientRole.RECEIVE, 0);
     }
 
     /**
