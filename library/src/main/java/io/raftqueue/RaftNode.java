@@ -164,7 +164,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**
-     * Returns a compatibility facade for applications written against jgroups-raft:
+     * Returns the handle of jgroups-raft, which on {@link Engine#BUILT_IN} is a facade:
      * {@code node.unwrap(RaftHandle.class)}. The handle reports the actual leader, term and commit index, and supports
      * role listeners. Unsupported methods throw an {@link UnsupportedOperationException} that names the alternative.
      *

@@ -1,13 +1,13 @@
 package io.raftqueue.internal.consensus;
 
 /** Finds entries by term. Terms never decrease along a log, so this is a binary search. */
-final class TermSearch {
+public final class TermSearch {
     private TermSearch() {}
 
     /**
      * Returns the highest index in floor..from whose term is at most {@code term}, or {@code floor} if there is none.
      */
-    static long lastAtMost(RaftStorage storage, long from, long term, long floor) {
+    public static long lastAtMost(RaftStorage storage, long from, long term, long floor) {
         long low = floor;
         long high = Math.max(floor, from);
         while (low < high) {

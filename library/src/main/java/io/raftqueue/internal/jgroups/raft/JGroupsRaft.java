@@ -5,6 +5,7 @@ import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftHost;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftStorage;
+import io.raftqueue.internal.consensus.TermSearch;
 import io.raftqueue.internal.jgroups.NodeRaft;
 import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.log.SegmentedLog;
@@ -149,19 +150,13 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     /** The leader's term stands for a missing entry, since no entry of that term can conflict with its log. */
     private RaftMessage.AppendRejected toRejection(RaftMessage.AppendRequest request, AppendResult result) {
         long term = request.term();
-        if (result.nonMatchingTerm() > request.prevTerm()) {
-            // The leader cannot have this term before that index, and would probe for each of its entries.
-            RaftStorage storage = raft.host().storage();
-            long hint = result.index() - 1;
-            while (hint > raft.commitIndex() && storage.termAt(hint) > request.prevTerm()) {
-                hint--;
-            }
-            return new RaftMessage.AppendRejected(term, request.prevIndex(), hint, Math.max(0, storage.termAt(hint)));
+        if (result.nonMatchingTerm() == 0) {
+            return new RaftMessage.AppendRejected(term, request.prevIndex(), result.index(), term);
         }
-        return result.nonMatchingTerm() == 0
-                ? new RaftMessage.AppendRejected(term, request.prevIndex(), result.index(), term)
-                : new RaftMessage.AppendRejected(
-                        term, request.prevIndex(), result.index() - 1, result.nonMatchingTerm());
+        // Skips the terms that the leader cannot have, or it would probe for each of their entries.
+        RaftStorage storage = raft.host().storage();
+        long hint = TermSearch.lastAtMost(storage, result.index() - 1, request.prevTerm(), raft.commitIndex());
+        return new RaftMessage.AppendRejected(term, request.prevIndex(), hint, Math.max(0, storage.termAt(hint)));
     }
 
     @Override
