@@ -1,10 +1,11 @@
 package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
-import io.raftqueue.http.MessageLines;
+import io.raftqueue.internal.http.json.ExportLine;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.spi.ExportSource;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
@@ -81,7 +82,6 @@ final class ExportCommand implements Callable<Integer> {
     public @Nullable Integer call() {
         var stdout = new Stdout();
         var out = new BufferedOutputStream(stdout, BUFFER_BYTES);
-        var lines = new MessageLines(out);
         List<String> missing;
         Set<String> existing = new TreeSet<>();
         var progress = new Progress("messages");
@@ -92,16 +92,17 @@ final class ExportCommand implements Callable<Integer> {
             if (withSettings) {
                 writeSettings(((QueueDefinition.Source) source).definitions(), out);
             }
-            missing = source.messages(name -> existing.add(name) && isSelected(name), message -> {
-                if (showProgress) {
-                    progress.update(count.incrementAndGet());
-                }
-                try {
-                    lines.write(message);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
+            missing = ((ExportSource) source)
+                    .export(name -> existing.add(name) && isSelected(name), (message, ttlFromQueue) -> {
+                        if (showProgress) {
+                            progress.update(count.incrementAndGet());
+                        }
+                        try {
+                            ExportLine.write(message, ttlFromQueue, out);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    });
             out.flush();
         } catch (UncheckedIOException | IOException e) {
             if (stdout.failed && Output.isPiped()) {

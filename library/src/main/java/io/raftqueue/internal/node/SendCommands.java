@@ -6,6 +6,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Scheduling;
@@ -15,11 +16,13 @@ import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.SendingCommand.SendMode;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +106,13 @@ final class SendCommands<T> {
             throw new IllegalArgumentException("keepExisting needs a name: it keeps the waiting message of that name");
         }
         MessageBody body = payloads.encode(payload, options, number);
+        boolean ttlFromQueue = false;
+        if (body.headers().containsKey(ReservedHeaders.TTL_FROM_QUEUE)) {
+            var headers = new LinkedHashMap<>(body.headers());
+            headers.remove(ReservedHeaders.TTL_FROM_QUEUE);
+            body = body.withHeaders(headers);
+            ttlFromQueue = node.backend.formatLevel() >= CommandCodec.LEVEL_8;
+        }
         Duration wait = options.at() == null ? options.delay() : until(options.at());
         long delay = wait == null ? -1 : SettingValues.millis(wait);
         long timeToLive = options.timeToLive() == null ? -1 : SettingValues.millis(options.timeToLive());
@@ -114,7 +124,10 @@ final class SendCommands<T> {
         }
         OnName onName = options.name() == null ? OnName.UNNAMED : options.keepExisting() ? OnName.KEEP : OnName.REPLACE;
         return new OutgoingMessage(
-                body, delay, timeToLive, new Scheduling(options.priority(), onName, withAck && options.at() != null));
+                body,
+                delay,
+                timeToLive,
+                new Scheduling(options.priority(), onName, withAck && options.at() != null, ttlFromQueue));
     }
 
     private Duration until(Instant at) {

@@ -15,6 +15,7 @@ import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.spi.ExportSource;
 import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +34,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeDirectory} on the data directory of a node that is not running. */
-public final class StoppedNode implements NodeDirectory, QueueDefinition.Source {
+public final class StoppedNode implements NodeDirectory, QueueDefinition.Source, ExportSource {
     private static final Set<StoredState> ALL = EnumSet.allOf(StoredState.class);
     private static final int PAGE_SIZE = 4_096;
 
@@ -83,13 +84,18 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
 
     @Override
     public List<String> messages(Predicate<String> queues, Consumer<Stored> consumer) {
+        return export(queues, (message, ttlFromQueue) -> consumer.accept(message));
+    }
+
+    @Override
+    public List<String> export(Predicate<String> queues, Sink sink) {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
             long now = clock.currentTimeMillis();
             long clusterTime = replica.clusterWallMillis(now);
             List<String> missing = new ArrayList<>();
             for (ReplicatedQueueStats queue : replica.state().allStats()) {
                 if (queues.test(queue.name())) {
-                    long lost = read(replica, queue.name(), now, clusterTime, consumer);
+                    long lost = read(replica, queue.name(), now, clusterTime, sink);
                     if (lost > 0) {
                         missing.add(lost + " messages of queue " + queue.name());
                     }
@@ -123,8 +129,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
     }
 
     /** Returns how many messages of the queue could not be read. */
-    private static long read(
-            StoppedReplica replica, String queue, long now, long clusterTime, Consumer<Stored> consumer) {
+    private static long read(StoppedReplica replica, String queue, long now, long clusterTime, Sink sink) {
         long lost = 0;
         long from = 0;
         while (true) {
@@ -134,7 +139,9 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
                 if (body == null) {
                     lost++;
                 } else {
-                    consumer.accept(stored(replica, queue, message, body, now, clusterTime));
+                    sink.accept(
+                            stored(replica, queue, message, body, now, clusterTime),
+                            message.expires() > 0 && !replica.state().hasOwnTimeToLive(queue, message.id()));
                 }
                 from = message.id() + 1;
             }

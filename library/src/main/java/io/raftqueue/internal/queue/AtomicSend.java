@@ -232,7 +232,7 @@ final class AtomicSend {
             return new SendOutcome(previous.id(), SendOutcome.Kind.DUPLICATE, 0, 0);
         }
         if (target.queue == null) {
-            target.queue = queues.create(name, message.sentAtMillis());
+            target.queue = queues.create(name, message.sentAtMillis(), batch.node);
         }
         QueueData queue = Objects.requireNonNull(target.queue, "the limit on queues was checked");
         queues.touched.add(queue);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /** The context shared by the commands of the batch being applied. */
@@ -15,11 +16,21 @@ final class BatchContext {
     /** Cluster time of the entry. */
     final long time;
 
+    /** The incarnation of the member that proposed the batch. */
+    final UUID node;
+
     /** The slot of the current command's first body in the batch. */
     int slot;
 
     BatchContext(
-            Queues queues, SendRules sends, DeliveryRules deliveries, ChangeRuns runs, LongSupplier uids, long time) {
+            Queues queues,
+            SendRules sends,
+            DeliveryRules deliveries,
+            ChangeRuns runs,
+            LongSupplier uids,
+            long time,
+            UUID node) {
+        this.node = node;
         this.queues = queues;
         this.sends = sends;
         this.deliveries = deliveries;

@@ -30,7 +30,7 @@ final class ConfigureRules {
             return new Result.Refused(refusal != null ? refusal : Refusal.TOO_MANY_LABELS);
         }
         long epochMillis = options == null ? 0 : options.epochMillis();
-        QueueData queue = existing != null ? existing : batch.queues.create(command.queue(), epochMillis);
+        QueueData queue = existing != null ? existing : batch.queues.create(command.queue(), epochMillis, batch.node);
         if (queue == null) {
             return new Result.Refused(Refusal.TOO_MANY_QUEUES);
         }
@@ -39,7 +39,7 @@ final class ConfigureRules {
         batch.sends.keys.windowChanged(queue, before.get(Setting.DEDUPLICATION_WINDOW), batch.time);
         QueueMetadata metadata = queue.metadata();
         if (options != null && !(after.equals(before) && labels.equals(metadata.labels()))) {
-            queue.setMetadata(new QueueMetadata(labels, metadata.createdAtMillis(), epochMillis));
+            queue.setMetadata(new QueueMetadata(labels, metadata.createdAtMillis(), epochMillis, metadata.idSalt()));
         }
         return new Result.Configured();
     }

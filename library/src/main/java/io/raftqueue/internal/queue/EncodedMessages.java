@@ -101,8 +101,13 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         }
 
         static boolean hasScheduling(List<OutgoingMessage> sendings) {
+            return hasScheduling(sendings, -1);
+        }
+
+        /** Whether a message has any of these bits in its {@link Scheduling#number}. */
+        static boolean hasScheduling(List<OutgoingMessage> sendings, long bits) {
             for (int at = 0; at < sendings.size(); at++) {
-                if (option(sendings, at, ALL - 1) != 0) {
+                if ((option(sendings, at, ALL - 1) & bits) != 0) {
                     return true;
                 }
             }

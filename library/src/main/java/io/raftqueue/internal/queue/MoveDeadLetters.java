@@ -36,7 +36,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
     /**
      * The dead letters that can be moved now, in id order.
      *
-     * @param idSalt the queue's {@link QueueMetadata#ID_SALT}, if it has one
+     * @param idSalt the queue's {@link QueueMetadata#idSaltText}
      */
     public record Candidates(
             String queue,
@@ -44,7 +44,8 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             String target,
             long readAtIndex,
             List<StoredMessage> messages,
-            @Nullable String idSalt) {
+            String idSalt,
+            String targetIdSalt) {
         public MoveDeadLetters command(List<Rewritten> prepared) {
             return new MoveDeadLetters(queue, queueUid, target, readAtIndex, prepared);
         }
@@ -61,9 +62,8 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             if (error != null) {
                 headers.put(ReservedHeaders.ERROR, error);
             }
-            if (Origin.of(headers) == null) {
-                headers.compute(ReservedHeaders.ID_SALT, (name, stale) -> idSalt);
-            }
+            String salt = Origin.of(headers) == null ? idSalt : headers.getOrDefault(ReservedHeaders.ID_SALT, idSalt);
+            headers.compute(ReservedHeaders.ID_SALT, (name, stale) -> salt.equals(targetIdSalt) ? null : salt);
             headers.put(
                     ReservedHeaders.ORIGIN,
                     Origin.afterMove(body.headers(), queue, message.id(), message.deliveries())
@@ -118,7 +118,8 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
                         target.name(),
                         appliedIndex,
                         messages,
-                        source.metadata().labels().get(QueueMetadata.ID_SALT));
+                        source.metadata().idSaltText(),
+                        target.metadata().idSaltText());
     }
 
     /** Returns null if there is no dead-letter queue, or it was deleted or recreated as another kind. */

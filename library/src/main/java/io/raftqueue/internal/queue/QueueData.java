@@ -190,7 +190,7 @@ final class QueueData {
         trackedMessage.state = wait == 0 ? StoredState.READY : StoredState.DELAYED;
         trackedMessage.until = wait == 0 ? 0 : time + wait;
         trackedMessage.expires = expires;
-        trackedMessage.timeToLive = timeToLive;
+        trackedMessage.timeToLive = scheduling.ttlFromQueue() ? -1 : timeToLive;
         trackedMessage.group = Groups.hash(group);
         trackedMessage.priority = (byte) scheduling.priority();
         if (scheduling.isNamed()) {
@@ -635,7 +635,7 @@ final class QueueData {
             settings.write(out, CommandCodec.LEVEL_7);
             counters.writeLevel7(out);
             settings.writeDeadLetterQueue(out);
-            metadata.write(out);
+            metadata.write(out, level);
             if (rateLimit != null) {
                 rateLimit.write(out);
             }
@@ -687,7 +687,7 @@ final class QueueData {
             if (name.equals(settings.deadLetterQueue())) {
                 throw in.malformed("queue " + name + " is its own dead-letter queue");
             }
-            queue.setMetadata(QueueMetadata.read(in));
+            queue.setMetadata(QueueMetadata.read(in, level));
             queue.rateLimit = settings.get(Setting.RATE_MESSAGES) == 0 ? null : TokenBucket.read(in, settings);
         }
         if (level >= CommandCodec.LEVEL_8) {

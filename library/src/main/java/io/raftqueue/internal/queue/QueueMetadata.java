@@ -14,17 +14,13 @@ import java.util.TreeMap;
  * @param labels up to {@link #MAX_LABELS} texts by name
  * @param createdAtMillis the wall clock time of the member that created the queue; 0 if it is unknown, as before level 7
  * @param modifiedAtMillis likewise, for the last change of a setting or label
+ * @param idSalt makes the SQS message IDs differ from those of another cluster. 0 for a queue from before level 8, whose messages must keep their IDs
  */
-public record QueueMetadata(SortedMap<String, String> labels, long createdAtMillis, long modifiedAtMillis) {
-    public static final QueueMetadata NONE = new QueueMetadata(new TreeMap<>(), 0, 0);
+public record QueueMetadata(
+        SortedMap<String, String> labels, long createdAtMillis, long modifiedAtMillis, long idSalt) {
+    public static final QueueMetadata NONE = new QueueMetadata(new TreeMap<>(), 0, 0, 0);
 
     public static final int MAX_LABELS = 64;
-
-    /**
-     * The label with a random text from which, with its name, a queue's SQS message IDs are derived. It belongs to this
-     * one queue, so it is no part of a definition that could be copied to another.
-     */
-    public static final String ID_SALT = "sqs:IdSalt";
 
     private static final int MAX_NAME_LENGTH = 160;
     public static final int MAX_VALUE_LENGTH = 512;
@@ -82,14 +78,26 @@ public record QueueMetadata(SortedMap<String, String> labels, long createdAtMill
         return labels;
     }
 
-    void write(WireWriter out) {
-        out.putVarint(createdAtMillis).putVarint(modifiedAtMillis).putVarint(labels.size());
-        labels.forEach((name, value) -> out.putString(name).putString(value));
+    /** Returns the salt as message IDs and headers use it. */
+    public String idSaltText() {
+        return Long.toHexString(idSalt);
     }
 
-    static QueueMetadata read(WireReader in) {
+    void write(WireWriter out, int level) {
+        out.putVarint(createdAtMillis).putVarint(modifiedAtMillis).putVarint(labels.size());
+        labels.forEach((name, value) -> out.putString(name).putString(value));
+        if (level >= CommandCodec.LEVEL_8) {
+            out.putVarint(idSalt);
+        }
+    }
+
+    static QueueMetadata read(WireReader in, int level) {
         long created = in.getNumber("creation time");
         long modified = in.getNumber("modification time");
-        return new QueueMetadata(readLabels(in, in.getCount(0, MAX_LABELS, 3, "number of labels")), created, modified);
+        return new QueueMetadata(
+                readLabels(in, in.getCount(0, MAX_LABELS, 3, "number of labels")),
+                created,
+                modified,
+                level < CommandCodec.LEVEL_8 ? 0 : in.getVarint(0, Long.MAX_VALUE, "salt of the message IDs"));
     }
 }

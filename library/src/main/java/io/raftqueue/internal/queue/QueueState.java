@@ -425,4 +425,11 @@ public final class QueueState {
     Queues queues() {
         return queues;
     }
+
+    /** Whether this message exists and was sent with a TTL of its own. */
+    public boolean hasOwnTimeToLive(String queue, long id) {
+        QueueData data = queues.find(queue);
+        TrackedMessage message = data == null ? null : data.tracked.find(id);
+        return message != null && message.timeToLive >= 0;
+    }
 }

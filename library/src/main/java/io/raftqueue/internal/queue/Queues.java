@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -192,7 +193,7 @@ final class Queues {
         ChangeRuns runs = new ChangeRuns(changes, index);
         LongSupplier uids = () -> nextUid++;
         var deliveries = new DeliveryRules(index, time, batch.node(), uids, runs, this::deadLetterCount, rules);
-        var context = new BatchContext(this, sends, deliveries, runs, uids, time);
+        var context = new BatchContext(this, sends, deliveries, runs, uids, time, batch.node());
         if (time >= nothingDueBefore) {
             processDue(index, time, deliveries);
         }
@@ -212,7 +213,7 @@ final class Queues {
         QueueData queue = byName.get(command.queue());
         if (queue == null && command.createsQueue()) {
             queue = create(
-                    command.queue(), command.bodies() > 0 ? command.body(0).sentAtMillis() : 0);
+                    command.queue(), command.bodies() > 0 ? command.body(0).sentAtMillis() : 0, context.node);
         }
         if (queue == null) {
             return resultForMissingQueue(command, context);
@@ -472,19 +473,30 @@ final class Queues {
      * Creates a queue, or returns null if the limit on queues has been reached.
      *
      * @param epochMillis see {@link QueueMetadata#createdAtMillis}
+     * @param creator the incarnation of a member, which is random
      */
     @Nullable
-    QueueData create(String name, long epochMillis) {
+    QueueData create(String name, long epochMillis, UUID creator) {
         if (byName.size() >= maxQueues) {
             return null;
         }
         QueueData queue = new QueueData(name, nextUid++, idFloor, this);
-        if (rules.recordsCreation() && epochMillis > 0) {
-            queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), epochMillis, epochMillis));
-        }
+        long created = rules.recordsCreation() ? Math.max(0, epochMillis) : 0;
+        long idSalt = rules.saltsMessageIds() ? idSalt(creator, created) : 0;
+        queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), created, created, idSalt));
         byName.put(name, queue);
         onCountChanged();
         return queue;
+    }
+
+    /** Queues share their salt, so that a dead letter needs no further header to keep its ID in a dead-letter queue. */
+    private long idSalt(UUID creator, long epochMillis) {
+        for (QueueData queue : byName.values()) {
+            if (queue.metadata().idSalt() != 0) {
+                return queue.metadata().idSalt();
+            }
+        }
+        return (creator.getLeastSignificantBits() ^ epochMillis) & Long.MAX_VALUE;
     }
 
     void delete(QueueData queue, ChangeRuns runs) {

@@ -32,6 +32,7 @@ package io.raftqueue.internal.queue;
  * @param recordsRequeues whether a queue records the entry of its last requeue
  * @param purgesFifoKeys whether the purge of an SQS FIFO queue removes its idempotency keys
  * @param recordsEndings whether a message records that its leases expired, or that its last delivery was released
+ * @param saltsMessageIds whether a new queue gets a {@link QueueMetadata#idSalt}
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -56,6 +57,7 @@ record Rules(
         boolean recordsRequeues,
         boolean purgesFifoKeys,
         boolean recordsEndings,
+        boolean saltsMessageIds,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -101,6 +103,7 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -48,6 +48,13 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
+        public int level() {
+            return mode != null && WithOptions.hasScheduling(sendings, Scheduling.TTL_FROM_QUEUE)
+                    ? CommandCodec.LEVEL_8
+                    : tag().level;
+        }
+
+        @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(sendings.size());
             WithOptions.write(sendings, mode == null ? WithOptions.TIMES : WithOptions.ALL, out);
@@ -378,6 +385,12 @@ public sealed interface SendingCommand extends Command {
 
     /** A message and its target queue. */
     record TargetedSend(String queue, OutgoingMessage sending) {
+        public TargetedSend {
+            if (sending.scheduling().ttlFromQueue()) {
+                throw new IllegalArgumentException("only a send to one queue can continue the TTL of a queue");
+            }
+        }
+
         /** Uses the target queue's default delay and TTL. */
         public TargetedSend(String queue, MessageBody message) {
             this(queue, new OutgoingMessage(message, -1, -1));

@@ -1,12 +1,10 @@
 package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
-import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Everything that is configured for a queue: its settings, and what SQS clients set beyond them.
@@ -25,9 +23,7 @@ public record QueueDefinition(Settings settings, Map<String, String> labels) {
     }
 
     public static QueueDefinition of(ReplicatedQueueStats queue) {
-        var labels = new TreeMap<>(queue.metadata().labels());
-        labels.remove(QueueMetadata.ID_SALT);
-        return new QueueDefinition(queue.settings(), labels);
+        return new QueueDefinition(queue.settings(), queue.metadata().labels());
     }
 
     /** Whether it is an SQS FIFO queue. */

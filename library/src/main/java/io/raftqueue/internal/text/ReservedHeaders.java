@@ -44,8 +44,11 @@ public final class ReservedHeaders {
     /** The {@code X-Amzn-Trace-Id} of the request that sent the message. Unlike {@link #TRACE}, it may differ in a retry. */
     public static final String REQUEST_TRACE = ":requestTrace";
 
-    /** What the SQS {@code MessageId} in the queue of {@link #ORIGIN} was derived from, besides name and id. */
+    /** The salt of the SQS {@code MessageId} in the queue of {@link #ORIGIN}, if the message's queue has another. */
     public static final String ID_SALT = ":idSalt";
+
+    /** Tells a send that the TTL of an imported message is what remains of a queue's. It is neither transmitted nor stored. */
+    public static final String TTL_FROM_QUEUE = ":ttlFromQueue";
 
     /** These only describe a message, so a copy keeps them. */
     private static final Set<String> DESCRIPTIVE =

@@ -33,7 +33,7 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void overAMillionKeysAreRetainedWithoutEarlyEviction() {
         queues.upgradeTo(CommandCodec.LEVEL);
-        QueueData queue = queues.create("orders", 0);
+        QueueData queue = queues.create("orders", 0, new UUID(1, 1));
         IdempotencyKeys keys = new IdempotencyKeys(queues);
         boolean hasCapacity = true;
         long maxAllocated = 0;

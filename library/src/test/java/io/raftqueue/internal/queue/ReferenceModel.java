@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -279,6 +280,7 @@ final class ReferenceModel {
     private long floor = 1;
     private long time;
     private long index;
+    UUID proposer;
 
     ReferenceModel(int maxQueues, int maxRecentSends, InjectedBug bug) {
         this.maxRecentSends = maxRecentSends;
@@ -539,7 +541,12 @@ final class ReferenceModel {
 
     private ModelQueue create(String name, long epochMillis) {
         ModelQueue queue = new ModelQueue(++uids, floor);
-        queue.metadata = new QueueMetadata(new TreeMap<>(), epochMillis, epochMillis);
+        long salt = queues.values().stream()
+                .mapToLong(other -> other.metadata.idSalt())
+                .filter(other -> other != 0)
+                .findAny()
+                .orElse(proposer.getLeastSignificantBits() ^ epochMillis);
+        queue.metadata = new QueueMetadata(new TreeMap<>(), epochMillis, epochMillis, salt);
         queues.put(name, queue);
         return queue;
     }
@@ -568,7 +575,8 @@ final class ReferenceModel {
                 || !labels.equals(queue.metadata.labels())
                 || !Objects.equals(target, queue.deadLetterQueue);
         if (changes && configure.options() != null) {
-            queue.metadata = new QueueMetadata(labels, queue.metadata.createdAtMillis(), options.epochMillis());
+            queue.metadata = new QueueMetadata(
+                    labels, queue.metadata.createdAtMillis(), options.epochMillis(), queue.metadata.idSalt());
         }
         if (then.get(Setting.RATE_MESSAGES) != queue.setting(Setting.RATE_MESSAGES)
                 || then.get(Setting.RATE_PERIOD) != queue.setting(Setting.RATE_PERIOD)) {
@@ -964,7 +972,7 @@ final class ReferenceModel {
         message.priority = sending.scheduling().priority();
         message.name = name(sending);
         message.tracked = delay > 0 || grouped || ownTime || willBeKept || message.priority > 0 || message.name != null;
-        message.timeToLive = sending.timeToLiveMillis();
+        message.timeToLive = sending.scheduling().ttlFromQueue() ? -1 : sending.timeToLiveMillis();
         message.expires = ttl == 0 ? 0 : time + ttl;
         if (delay > 0) {
             message.state = StoredState.DELAYED;

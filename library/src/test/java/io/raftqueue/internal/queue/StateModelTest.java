@@ -246,6 +246,7 @@ class StateModelTest {
             expireAllDue();
             Outcome outcome = applyNow(bytes);
             model.advance(index, time());
+            model.proposer = batch.node();
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
             assertThat(outcome).isEqualTo(new Outcome.Applied(expected));
             expected.forEach(result -> result.parts().forEach(this::recordDeliveries));

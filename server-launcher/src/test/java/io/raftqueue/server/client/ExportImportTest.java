@@ -3,14 +3,18 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Message;
+import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.server.Main;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -72,6 +76,39 @@ class ExportImportTest extends ProxiedNodeFixture {
         assertThat(queue.browse(9)).extracting(Message::payload).containsExactly("a", "b");
         assertThat(settings(name)).isEqualTo(original);
         assertThat(settings(name + "-empty")).isEqualTo(original);
+    }
+
+    @Test
+    void longerTimeToLiveReachesImportedMessagesThatHadTheQueues(@TempDir Path directory)
+            throws IOException, InterruptedException {
+        Path first = directory.resolve("first");
+        try (RaftNode old = RaftNode.builder().directory(first).standalone().start()) {
+            var source = old.queue(name, PayloadCodec.string());
+            source.configure(settings -> settings.timeToLive(Duration.ofHours(1)));
+            source.send("plain");
+            source.send("grouped", SendOptions.none().group("g"));
+            source.send("own", SendOptions.none().timeToLive(Duration.ofHours(1)));
+            source.configure(settings -> settings.timeToLive(Duration.ofHours(2)));
+        }
+        Path second = directory.resolve("second");
+        try (RaftNode target = RaftNode.builder().directory(second).standalone().start();
+                HttpAdapter adapter =
+                        HttpAdapter.builder(target).address("localhost:0").start()) {
+            assertThat(runWithStdin(export(first), "import", "--settings", "--server=" + adapter.address())
+                            .err())
+                    .isEmpty();
+
+            target.queue(name, PayloadCodec.string()).extendTimeToLive(Duration.ofHours(10));
+        }
+
+        List<NodeDirectory.Stored> stored = new ArrayList<>();
+        assertThat(NodeDirectory.at(second).messages(name::equals, stored::add)).isEmpty();
+        assertThat(stored)
+                .extracting(each -> Objects.requireNonNull(each.timeToLive())
+                        .plusMinutes(30)
+                        .toHours())
+                .containsExactly(9L, 9L, 1L);
+        assertThat(stored.get(0).status().message().headers()).isEmpty();
     }
 
     /** Runs {@code queue export --settings} in its own process, because it writes to the real stdout. */

@@ -1,16 +1,12 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 
 /** Queue URLs, ARNs and the ids of messages and requests. */
 final class Identifiers {
@@ -20,8 +16,6 @@ final class Identifiers {
     private static final int SEQUENCE_DIGITS = 20;
     private static final long VERSION_MASK = 0xf000;
     private static final long VARIANT = 1L << 63;
-
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     private Identifiers() {}
 
@@ -61,23 +55,18 @@ final class Identifiers {
         return text.substring(Math.max(text.lastIndexOf('/'), text.lastIndexOf(':')) + 1);
     }
 
-    /** Returns a new {@link QueueMetadata#ID_SALT}. */
-    static String newIdSalt() {
-        return HexFormat.of().toHexDigits(RANDOM.nextLong());
-    }
-
     static String messageId(ReplicatedQueueStats queue, long id) {
-        return messageId(queue.name(), queue.metadata().labels().get(QueueMetadata.ID_SALT), id);
+        return messageId(queue.name(), queue.metadata().idSaltText(), id);
     }
 
     /**
      * Returns a UUID of version 8 made of 60 bits of the SHA-256 of the queue's name and salt, and the message's id.
      * Spring Cloud AWS accepts only UUIDs.
      *
-     * @param salt null for a queue that has none. It cannot get one, because its messages must keep their IDs
+     * @param salt "0" for a queue that has none. It cannot get one, because its messages must keep their IDs
      */
-    static String messageId(String queue, @Nullable String salt, long id) {
-        String seed = salt == null ? queue : queue + " " + salt;
+    static String messageId(String queue, String salt, long id) {
+        String seed = salt.equals("0") ? queue : queue + " " + salt;
         long hash = ByteBuffer.wrap(Digests.sha256().digest(seed.getBytes(StandardCharsets.UTF_8)))
                 .getLong();
         return uuid(hash, 8, id);

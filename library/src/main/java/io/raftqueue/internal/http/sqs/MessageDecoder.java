@@ -57,7 +57,11 @@ final class MessageDecoder {
         Origin origin = Origin.of(headers);
         String id = origin == null
                 ? Identifiers.messageId(queue, message.id())
-                : Identifiers.messageId(origin.queue(), headers.get(ReservedHeaders.ID_SALT), origin.id());
+                : Identifiers.messageId(
+                        origin.queue(),
+                        headers.getOrDefault(
+                                ReservedHeaders.ID_SALT, queue.metadata().idSaltText()),
+                        origin.id());
         Map<String, String> system = systemNames.isEmpty() ? Map.of() : systemAttributes(message, id, origin);
         var structs = new LinkedHashMap<String, Struct>();
         attributes.forEach((name, attribute) -> structs.put(name, attribute.toStruct()));

@@ -3,10 +3,8 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.text.Causes;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +38,7 @@ final class QueueActions {
             request.describe(name, attributes);
             request.authorize(Operation.SEND, name, null); // through other interfaces, a send creates its queue
             checkTarget(request, name, change);
-            var labels = new HashMap<>(tags);
-            if (request.hasLevel8()) { // an older member would ignore it, and report other message IDs
-                labels.put(QueueMetadata.ID_SALT, Identifiers.newIdSalt());
-            }
-            return asAttributeErrors(request.queues().create(name, change.toCreation(labels, request.hasLevel8())))
+            return asAttributeErrors(request.queues().create(name, change.toCreation(tags, request.hasLevel8())))
                     .thenAccept(created -> {
                         if (!created) {
                             compare(change, request.known(name));

@@ -388,4 +388,17 @@ class SqsMessageLifeTest {
                 .endsWith("The receipt handle has expired.");
         assertThat(stored("q")).isEqualTo(1);
     }
+
+    @Test
+    void queuesCreatedThroughOtherInterfacesGiveDifferentMessageIdsInTwoClusters() throws IOException {
+        try (var other = new Server()) {
+            for (Server server : List.of(sqs, other)) {
+                server.node.queue("configured", String.class).configure(settings -> settings.maxDeliveries(3));
+                server.node.queue("sent", String.class).send("m");
+            }
+
+            assertThat(other.send("configured", "")).isNotEqualTo(sqs.send("configured", ""));
+            assertThat(other.send("sent", "")).isNotEqualTo(sqs.send("sent", ""));
+        }
+    }
 }

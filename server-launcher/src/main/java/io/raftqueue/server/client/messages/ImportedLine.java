@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param message the element of {@code {"messages":[…]}}, the settings, or the plain JSON
  * @param stableFields the fields that are identical in every export
  * @param key the idempotency key as JSON; null for none
+ * @param ttlFromQueue whether the TTL was that of its queue, so that a longer one extends it
  */
 @SuppressWarnings("ArrayRecordComponent")
 record ImportedLine(
@@ -40,7 +41,8 @@ record ImportedLine(
         Kind kind,
         byte[] message,
         byte[] stableFields,
-        @Nullable String key) {
+        @Nullable String key,
+        boolean ttlFromQueue) {
     enum Kind {
         PLAIN,
         MESSAGE,
@@ -84,7 +86,7 @@ record ImportedLine(
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
         byte[] settings = fields.get("queueSettings");
         if (queue != null && settings != null && fields.size() == 2) {
-            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null);
+            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, false);
         }
         boolean exported = queue != null && state != null;
         if (!payload || !fields.containsKey("id") || !(exported || isListed(fields))) {
@@ -112,11 +114,12 @@ record ImportedLine(
         }
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
-        return new ImportedLine(exported ? queue : null, kind, object(sent), object(stableFields), json);
+        boolean ttlFromQueue = sent.containsKey("ttl") && "queue".equals(text(fields.get("ttlFrom")));
+        return new ImportedLine(exported ? queue : null, kind, object(sent), object(stableFields), json, ttlFromQueue);
     }
 
     static ImportedLine plain(byte[] line) {
-        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null);
+        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null, false);
     }
 
     /** Whether the fields are those of a message as the HTTP API and the commands show it. */
@@ -139,13 +142,14 @@ record ImportedLine(
             return Outgoing.of(message, Response.JSON, SendOptions.none());
         }
         SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
-        return new Outgoing(parsed.message(), parsed.options());
+        var outgoing = new Outgoing(parsed.message(), parsed.options());
+        return ttlFromQueue ? outgoing.withTtlFromQueue() : outgoing;
     }
 
     ImportedLine withoutKey() throws IOException {
         Map<String, byte[]> bare = fields(message);
         bare.remove("key");
-        return new ImportedLine(queue, kind, object(bare), stableFields, null);
+        return new ImportedLine(queue, kind, object(bare), stableFields, null, ttlFromQueue);
     }
 
     /**

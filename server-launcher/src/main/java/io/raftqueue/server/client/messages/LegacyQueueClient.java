@@ -122,6 +122,7 @@ final class LegacyQueueClient implements QueueClient {
         var all = new LinkedHashMap<>(options.headers());
         all.keySet().removeAll(ReservedHeaders.OPTIONS);
         all.putAll(outgoing.message().headers());
+        all.remove(ReservedHeaders.TTL_FROM_QUEUE);
         var headers = new StringJoiner(",", ",\"headers\":{", "}").setEmptyValue("");
         all.forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
         return fields + headers.toString();

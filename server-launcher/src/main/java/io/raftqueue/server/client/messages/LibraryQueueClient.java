@@ -58,6 +58,7 @@ final class LibraryQueueClient implements QueueClient {
     private final RaftQueueClient client;
     private final boolean reportsDuplicates;
     private final Map<String, RaftQueue<EncodedMessage>> handles = new ConcurrentHashMap<>();
+    private volatile boolean knowsRelease;
 
     LibraryQueueClient(RaftQueueClient client, boolean reportsDuplicates) {
         this.reportsDuplicates = reportsDuplicates;
@@ -115,6 +116,10 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     private List<SendResult> sendAll(RaftQueue<EncodedMessage> handle, List<Outgoing> batch) {
+        if (!knowsRelease && batch.stream().anyMatch(Outgoing::hasTtlFromQueue)) {
+            var unused = client.queues(); // needs no role; until its first response, a client assumes an older cluster
+            knowsRelease = true;
+        }
         var options = new IdentityHashMap<EncodedMessage, SendOptions>();
         batch.forEach(item -> options.put(item.message(), item.options()));
         List<EncodedMessage> messages = batch.stream().map(Outgoing::message).toList();

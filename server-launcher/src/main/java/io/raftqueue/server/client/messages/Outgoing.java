@@ -7,6 +7,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -58,6 +59,16 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
                         null,
                         false,
                         options.at()));
+    }
+
+    Outgoing withTtlFromQueue() {
+        var reserved = new HashMap<>(message.headers());
+        reserved.put(ReservedHeaders.TTL_FROM_QUEUE, "");
+        return of(message.payload(), message.contentType(), reserved, options);
+    }
+
+    boolean hasTtlFromQueue() {
+        return message.headers().containsKey(ReservedHeaders.TTL_FROM_QUEUE);
     }
 
     Outgoing withKey(String key) {
