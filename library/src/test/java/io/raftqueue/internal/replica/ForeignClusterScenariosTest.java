@@ -8,6 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.TestEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +55,7 @@ class ForeignClusterScenariosTest {
                 oldCluster.stop(node);
             }
             try (RaftNode node = RaftNode.builder()
+                    .engine(TestEngine.SELECTED)
                     .id("node01")
                     .directory(directory.resolve("now"))
                     .raftAddress(oldCluster.raftAddress(1))

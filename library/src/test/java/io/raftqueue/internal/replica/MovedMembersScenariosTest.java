@@ -7,6 +7,7 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.TestEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -83,6 +84,7 @@ class MovedMembersScenariosTest {
 
     private static RaftNode startAt(String address, ClusterFixture cluster, int node) {
         return RaftNode.builder()
+                .engine(TestEngine.SELECTED)
                 .id(ClusterFixture.id(node))
                 .directory(cluster.directory(node))
                 .raftAddress(address)
