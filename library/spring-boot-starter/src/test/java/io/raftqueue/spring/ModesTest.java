@@ -108,7 +108,7 @@ class ModesTest {
 
     @Test
     void engineAndStackReachTheNode() throws Exception {
-        String data = "raftqueue.directory=" + directory.resolve("alone");
+        String data = "raftqueue.directory=" + directory.resolve("engine");
         assertThatThrownBy(() ->
                         applications.start(Greetings.class, data, "raftqueue.jgroups-stack=classpath:missing.xml"))
                 .hasStackTraceContaining("cannot read the JGroups stack classpath:missing.xml");
