@@ -176,6 +176,26 @@ class ClientBehindBalancerTest {
     }
 
     @Test
+    void pollFollowsAPendingSendOfItsThread() {
+        assertThat(queue.poll()).isNull();
+        var released = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            if (new String(request, StandardCharsets.ISO_8859_1).contains(APPLY)) {
+                released.join();
+            }
+            return forward(connection, request);
+        };
+        queue.sendAsync("a");
+        var taken = queue.pollAsync(1, Duration.ZERO);
+        // By then, a read that the poll began would have found the queue empty too.
+        long size = queue.size();
+        released.complete(null);
+
+        assertThat(size).isZero();
+        assertThat(taken.join().messages()).map(Message::payload).containsExactly("a");
+    }
+
+    @Test
     void eachCallOfARepeatedRequestGetsItsOwnResult() {
         var allWait = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {

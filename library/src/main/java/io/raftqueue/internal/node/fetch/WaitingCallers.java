@@ -118,6 +118,8 @@ final class WaitingCallers {
             unfinished.add(caller);
             Calls.whenDone(caller, (result, failure) -> unfinished.remove(caller));
             caller.onWithdraw = () -> leave(caller);
+            // A fetch follows this thread's pending sends, which a check for an empty queue would overtake.
+            caller.expectsMessages |= waitNanos <= 0 && consumers.backend.hasPendingCallsOnThisThread();
             waitQueue.add(caller);
             deadlines.start(caller, waitNanos, consumers.clock.nanoTime());
             uncovered(caller, outside);
