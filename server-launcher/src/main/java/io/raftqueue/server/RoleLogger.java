@@ -133,9 +133,7 @@ final class RoleLogger implements NodeListener {
 
     /** Whether this node has not yet received the entry that adds it. */
     private static boolean isNotYetAdded(NodeStatus status) {
-        return !status.removed()
-                && !status.members().isEmpty()
-                && status.members().stream().noneMatch(MemberStatus::self);
+        return !status.removed() && status.members().stream().noneMatch(MemberStatus::self);
     }
 
     /** Returns the line to log, or null if the node is not in a cluster yet or there is no leader. */

@@ -12,6 +12,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +22,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -146,6 +148,18 @@ class RoleLinesTest {
         lines.membersChanged(currentStatus.members());
         await().untilAsserted(() ->
                 assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
+    }
+
+    /** It knows no members until its first snapshot has arrived. */
+    @Test
+    @Tag("slow")
+    void nodeThatReceivesItsFirstSnapshotIsNotReportedAsLeaderless() {
+        currentStatus = status(Role.LEARNER, "3f2a", null, List.of(), false);
+
+        lines();
+
+        await().atMost(Duration.ofMinutes(1)).until(() -> scheduler.getCompletedTaskCount() >= 2);
+        assertThat(logged()).isEmpty();
     }
 
     /** The node was removed and added again, and replays both changes in turn. */
