@@ -89,13 +89,13 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         long tags = MessageTable.tag(StoredState.FAILED) | MessageTable.tag(StoredState.REJECTED);
         long maxBytes = target.setting(Setting.MAX_BYTES);
         int skipped = 0;
-        var awaitedGroups = new TreeSet<Long>();
+        var heldGroups = new TreeSet<Long>();
         for (TrackedMessage message : source.tracked.from(tags, 0)) {
-            if (maxBytes > 0 && message.bytes > maxBytes && skipped++ < MAX_SKIPPED) {
-                continue; // it would not even fit into the empty target, so the others must not wait for it
-            }
-            if (source.redrives.awaits(message) || (message.group != 0 && awaitedGroups.contains(message.group))) {
-                awaitedGroups.add(message.group); // the rest of its group must not overtake it
+            boolean neverFits = maxBytes > 0 && message.bytes > maxBytes;
+            if (neverFits
+                    || source.redrives.awaits(message)
+                    || (message.group != 0 && heldGroups.contains(message.group))) {
+                heldGroups.add(message.group); // the rest of its group must not overtake it
                 if (skipped++ < MAX_SKIPPED) {
                     continue;
                 }
