@@ -34,9 +34,10 @@ public record Origin(String queue, long id, long deliveries, String source) {
         return valid ? new Origin(parts[0], Long.parseLong(parts[1]), Long.parseLong(parts[2]), parts[3]) : null;
     }
 
-    /** Returns the last error of a message that was moved to a dead-letter queue, or null if it was not moved. */
+    /** Returns the last error of a dead letter that was moved or imported to another queue; null for other messages. */
     public static @Nullable String error(Map<String, String> headers) {
-        return of(headers) == null ? null : headers.getOrDefault(ReservedHeaders.ERROR, NO_ERROR);
+        String error = headers.get(ReservedHeaders.ERROR);
+        return error == null && of(headers) != null ? NO_ERROR : error;
     }
 
     /** Returns the origin of a message with these headers after it is moved from {@code source}. */

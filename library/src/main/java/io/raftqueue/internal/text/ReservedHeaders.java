@@ -26,7 +26,7 @@ public final class ReservedHeaders {
     /** Where a message in a dead-letter queue came from. */
     public static final String ORIGIN = ":origin";
 
-    /** The last error of a message that was moved to a dead-letter queue. */
+    /** The last error of a dead letter that was moved or imported to another queue. */
     public static final String ERROR = ":error";
 
     /** The types of the SQS attributes that are not plain strings, as a form: {@code count=Number&logo=Binary.png}. */

@@ -131,6 +131,34 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     }
 
     @Test
+    void anImportedDeadLetterKeepsItsErrorUnlessItsHeadersAreFull() throws IOException {
+        var export = new ByteArrayOutputStream();
+        for (String header : List.of("short", "x".repeat(65_510))) {
+            var message =
+                    new Message<>(1, new byte[] {'1'}, "application/json", Map.of("h", header), Instant.EPOCH, null);
+            var status = new MessageStatus<>(message, MessageState.DEAD, 1, null, null, "no customer 7");
+            new MessageLines(export).write(new NodeDirectory.Stored(name, status, null, null));
+        }
+
+        CommandRun imported =
+                runWithStdin(export.toString(StandardCharsets.UTF_8).lines().toList(), "import");
+
+        assertThat(imported.out()).contains("\"stored\":2");
+        assertThat(run("errors", name + ".dead", "--state=ready").out()).contains("\"no customer #\",\"count\":1");
+    }
+
+    @Test
+    void anImportRecognizesADeadLetterThatAnEarlierReleaseStoredWithoutItsError() {
+        String line = "{\"queue\":\"%s\",\"state\":\"dead\",\"id\":\"1\",\"payload\":1%s}";
+        runWithStdin(List.of(line.formatted(name, "")), "import");
+
+        CommandRun resumed = runWithStdin(List.of(line.formatted(name, ",\"error\":\"no\"")), "import");
+
+        assertThat(resumed.code()).as(resumed.err()).isZero();
+        assertThat(node.queue(name + ".dead", PayloadCodec.raw()).size()).isEqualTo(1);
+    }
+
+    @Test
     void errorsDoNotPassControlCharactersToTheTerminal() {
         String line = "{\"queue\":\"%s\",\"state\":\"ready\",\"id\":\"1\",\"payload\":1,\"key\":\"\\u001b[2J\\u202e\"}";
 

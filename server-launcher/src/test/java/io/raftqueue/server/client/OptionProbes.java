@@ -8,6 +8,8 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -107,10 +109,12 @@ final class OptionProbes {
             return works ? "hidden" : "lost";
         }
 
+        /** Repeats the message with its headers, because those of an imported dead letter include its error. */
         String key() {
+            RaftQueue<EncodedMessage> raw = queue.node().queue(queue.name(), PayloadCodec.raw());
             return word(
                     "k".equals(status().message().key()),
-                    !queue.submit(PAYLOAD, KEYED).stored(),
+                    !raw.submit(raw.find(id).message().payload(), KEYED).stored(),
                     "dedups");
         }
 

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Sends atomic batches for {@code send} and {@code import}. Connects when the first one is ready. Not thread-safe. */
@@ -21,6 +22,8 @@ final class BatchSender implements AutoCloseable {
     static final int MAX_MESSAGES = 1_000;
     private static final long INITIAL_BACKOFF_MILLIS = 50;
     private static final long MAX_BACKOFF_MILLIS = 1_000;
+    private static final List<UnaryOperator<Outgoing>> OLDER_FORMS =
+            List.of(Outgoing::withoutImportedError, Outgoing::compacted);
 
     private final ClusterClient cluster;
     private final Duration timeout;
@@ -60,7 +63,10 @@ final class BatchSender implements AutoCloseable {
         }
     }
 
-    /** Releases before 0.3.0 stored JSON without its white space, and repeating one of their keyed sends must succeed. */
+    /**
+     * Releases before 0.4.0 imported dead letters without their errors, and those before 0.3.0 also stored JSON without its
+     * white space. Repeating one of their keyed sends must succeed.
+     */
     private List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException {
         try {
             return client().send(queue, batch);
@@ -68,11 +74,13 @@ final class BatchSender implements AutoCloseable {
             if (e.rejection() != Rejection.KEY_REUSED) {
                 throw e;
             }
-            List<Outgoing> compacted = batch.stream().map(Outgoing::compacted).toList();
-            if (compacted.equals(batch)) {
-                throw e;
+            for (UnaryOperator<Outgoing> form : OLDER_FORMS) {
+                List<Outgoing> older = batch.stream().map(form).toList();
+                if (!older.equals(batch)) {
+                    return send(queue, older);
+                }
             }
-            return client().send(queue, compacted);
+            throw e;
         }
     }
 

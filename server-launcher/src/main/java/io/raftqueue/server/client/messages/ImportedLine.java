@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param stableFields the fields that are identical in every export
  * @param key the idempotency key as JSON; null for none
  * @param ttlFromQueue whether the TTL was that of its queue, so that a longer one extends it
+ * @param error why it is a dead letter, or null
  */
 @SuppressWarnings("ArrayRecordComponent")
 record ImportedLine(
@@ -42,7 +43,8 @@ record ImportedLine(
         byte[] message,
         byte[] stableFields,
         @Nullable String key,
-        boolean ttlFromQueue) {
+        boolean ttlFromQueue,
+        @Nullable String error) {
     enum Kind {
         PLAIN,
         MESSAGE,
@@ -86,7 +88,7 @@ record ImportedLine(
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
         byte[] settings = fields.get("queueSettings");
         if (queue != null && settings != null && fields.size() == 2) {
-            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, false);
+            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, false, null);
         }
         boolean exported = queue != null && state != null;
         if (!payload || !fields.containsKey("id") || !(exported || isListed(fields))) {
@@ -115,11 +117,13 @@ record ImportedLine(
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
         boolean ttlFromQueue = sent.containsKey("ttl") && "queue".equals(text(fields.get("ttlFrom")));
-        return new ImportedLine(exported ? queue : null, kind, object(sent), object(stableFields), json, ttlFromQueue);
+        String error = kind == Kind.DEAD_LETTER ? text(fields.get("error")) : null;
+        return new ImportedLine(
+                exported ? queue : null, kind, object(sent), object(stableFields), json, ttlFromQueue, error);
     }
 
     static ImportedLine plain(byte[] line) {
-        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null, false);
+        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null, false, null);
     }
 
     /** Whether the fields are those of a message as the HTTP API and the commands show it. */
@@ -143,13 +147,16 @@ record ImportedLine(
         }
         SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
         var outgoing = new Outgoing(parsed.message(), parsed.options());
+        if (error != null) {
+            return outgoing.withErrorIfItFits(error);
+        }
         return ttlFromQueue ? outgoing.withTtlFromQueue() : outgoing;
     }
 
     ImportedLine withoutKey() throws IOException {
         Map<String, byte[]> bare = fields(message);
         bare.remove("key");
-        return new ImportedLine(queue, kind, object(bare), stableFields, null, ttlFromQueue);
+        return new ImportedLine(queue, kind, object(bare), stableFields, null, ttlFromQueue, error);
     }
 
     /**
@@ -157,36 +164,38 @@ record ImportedLine(
      * that exceeds the TTL.
      */
     private static void copyDurations(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
-        Duration delay = remainingDelay(fields);
+        Instant now = Instant.now();
+        Duration delay = remainingDelay(fields, now);
         Duration ttl = time(fields.get("ttl"));
         if (ttl != null) {
-            sent.put("ttl", quoted(ttl.isZero() ? Duration.ofMillis(1) : ttl));
+            sent.put("ttl", quoted(Math.max(1, ttl.toMillis()) + "ms"));
         }
         if (delay != null
                 && !delay.isZero()
                 && !fields.containsKey("group")
                 && (ttl == null || ttl.compareTo(delay) > 0)) {
-            sent.put("delay", quoted(delay));
+            // The line may wait in its batch until the input ends.
+            sent.put("at", quoted(now.plus(delay).toString()));
         }
     }
 
     /** Returns the exported delay, less the time that has passed since the export; null if there is none. */
-    private static @Nullable Duration remainingDelay(Map<String, byte[]> fields) throws IOException {
+    private static @Nullable Duration remainingDelay(Map<String, byte[]> fields, Instant now) throws IOException {
         Duration delay = time(fields.get("delay"));
         String until = text(fields.get("delayedUntil"));
         if (delay == null || until == null) {
             return delay;
         }
         try {
-            Duration remaining = Duration.between(Instant.now(), Instant.parse(until));
+            Duration remaining = Duration.between(now, Instant.parse(until));
             return remaining.isNegative() ? Duration.ZERO : remaining.compareTo(delay) < 0 ? remaining : delay;
         } catch (DateTimeParseException e) {
             throw new JsonParseException(null, "delayedUntil is not a time such as 2030-01-31T12:00:00Z", e);
         }
     }
 
-    private static byte[] quoted(Duration time) {
-        return ("\"" + time.toMillis() + "ms\"").getBytes(StandardCharsets.US_ASCII);
+    private static byte[] quoted(String ascii) {
+        return ("\"" + ascii + "\"").getBytes(StandardCharsets.US_ASCII);
     }
 
     private static @Nullable Duration time(byte @Nullable [] json) throws IOException {

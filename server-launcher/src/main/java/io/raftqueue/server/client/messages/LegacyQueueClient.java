@@ -16,6 +16,7 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The fallback for clusters with a node of 0.1.0, which cannot serve {@link io.raftqueue.RaftQueueClient}: one request
  * to the plain routes for each call. Those nodes do not deduplicate requests, so a send, requeue or purge whose response
- * is lost is not retried, and they drop the white space of JSON.
+ * is lost is not retried, and they drop the white space of JSON. They would refuse the error of an imported dead letter.
  */
 final class LegacyQueueClient implements QueueClient {
     /** Shorter than the read timeouts of proxies. */
@@ -98,7 +99,7 @@ final class LegacyQueueClient implements QueueClient {
 
     private ClusterClient.Request batchRequest(String queue, List<Outgoing> batch) {
         var messages = new StringJoiner(",", "{\"messages\":[", "]}");
-        batch.forEach(item -> messages.add("{" + fields(item) + "}"));
+        batch.forEach(item -> messages.add("{" + fields(item.withoutImportedError()) + "}"));
         return retrying.post(ClusterClient.queue(queue) + "/messages:batch")
                 .header("Content-Type", Response.JSON)
                 .body(messages.toString());
@@ -114,7 +115,7 @@ final class LegacyQueueClient implements QueueClient {
                         ? "\"payload\":"
                                 + new String(Objects.requireNonNull(Json.compact(body)), StandardCharsets.UTF_8)
                         : "\"payloadBase64\":\"" + Base64.getEncoder().encodeToString(body) + '"');
-        SendOptions options = outgoing.options();
+        SendOptions options = withRelativeDelay(outgoing.options());
         if (!json || !type.equals(Response.JSON)) {
             Json.quote(fields.append(",\"contentType\":"), type);
         }
@@ -126,6 +127,24 @@ final class LegacyQueueClient implements QueueClient {
         var headers = new StringJoiner(",", ",\"headers\":{", "}").setEmptyValue("");
         all.forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
         return fields + headers.toString();
+    }
+
+    /** The nodes of 0.1.0 do not know {@code at}. */
+    private static SendOptions withRelativeDelay(SendOptions options) {
+        if (options.at() == null) {
+            return options;
+        }
+        long millis = Math.max(0, Duration.between(Instant.now(), options.at()).toMillis());
+        return new SendOptions(
+                options.key(),
+                options.headers(),
+                options.group(),
+                Duration.ofMillis(millis),
+                options.timeToLive(),
+                options.priority(),
+                options.name(),
+                options.keepExisting(),
+                null);
     }
 
     private static @Nullable String millis(@Nullable Duration time) {

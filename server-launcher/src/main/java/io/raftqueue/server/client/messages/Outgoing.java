@@ -5,6 +5,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
+import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.HashMap;
@@ -13,6 +14,8 @@ import java.util.Map;
 
 /** A message to send. */
 public record Outgoing(EncodedMessage message, SendOptions options) {
+    /** More than the group, priority and name take as headers. */
+    private static final int MAX_OPTION_HEADERS_LENGTH = 1_024;
 
     static Outgoing of(byte[] body, String contentType, SendOptions options) {
         return of(body, contentType, Map.of(), options);
@@ -62,8 +65,27 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
     }
 
     Outgoing withTtlFromQueue() {
+        return withReserved(ReservedHeaders.TTL_FROM_QUEUE, "");
+    }
+
+    /** A message must not be refused for a header that its sender did not set. */
+    Outgoing withErrorIfItFits(String error) {
+        Outgoing described = withReserved(ReservedHeaders.ERROR, error);
+        long metadata = described.size() - message.payload().length + MAX_OPTION_HEADERS_LENGTH;
+        return metadata > MessageBody.MAX_METADATA_LENGTH ? this : described;
+    }
+
+    /** Undoes {@link #withErrorIfItFits}. Returns this instance if there is nothing to undo. */
+    Outgoing withoutImportedError() {
         var reserved = new HashMap<>(message.headers());
-        reserved.put(ReservedHeaders.TTL_FROM_QUEUE, "");
+        return reserved.containsKey(ReservedHeaders.ORIGIN) || reserved.remove(ReservedHeaders.ERROR) == null
+                ? this
+                : of(message.payload(), message.contentType(), reserved, options);
+    }
+
+    private Outgoing withReserved(String header, String value) {
+        var reserved = new HashMap<>(message.headers());
+        reserved.put(header, value);
         return of(message.payload(), message.contentType(), reserved, options);
     }
 
