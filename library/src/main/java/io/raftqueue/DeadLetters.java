@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
  * {@link QueueSettings#keepExpired()} was true. Dead letters stay in their queue and keep their ids, but are not
  * delivered until they are requeued. Threading and exceptions are as described in {@link RaftQueue}.
  *
+ * <p>With a {@link QueueSettings#deadLetterQueue()}, failed and rejected messages move there, and get the ids of that queue.
+ * Only {@link #browseMoved} and {@link #redrive} reach those.
+ *
  * @param <T> the payload type
  */
 public interface DeadLetters<T> {
@@ -19,6 +22,19 @@ public interface DeadLetters<T> {
 
     /** Returns up to {@code limit} dead letters in id order, with their errors. */
     List<MessageStatus<T>> browse(int limit);
+
+    /**
+     * Returns up to {@code limit} dead letters of this queue that wait in its {@code deadLetterQueue}, in the order of their
+     * ids there, with their errors. Select them with {@link RedriveOptions#moved moved(true)}. The call reads past that
+     * queue's other messages, without decoding them. A client needs the role browse for both queues.
+     *
+     * @return an empty list if there is no dead-letter queue
+     * @throws IllegalArgumentException if the limit is negative
+     * @since 0.4.0
+     */
+    default List<MessageStatus<T>> browseMoved(int limit) {
+        throw new UnsupportedOperationException("browseMoved");
+    }
 
     /**
      * Requeues (redrives) a dead letter at its original position. Its delivery count is reset to 0, and the queue's

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanException;
@@ -91,8 +92,7 @@ final class DescribedBean extends StandardEmitterMBean {
     @Override
     protected int getImpact(MBeanOperationInfo info) {
         return info.getName().startsWith("browse")
-                        || info.getName().equals("find")
-                        || info.getName().equals("consumers")
+                        || Set.of("find", "consumers", "redrives").contains(info.getName())
                 ? MBeanOperationInfo.INFO
                 : MBeanOperationInfo.ACTION;
     }

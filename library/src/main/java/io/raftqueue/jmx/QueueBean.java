@@ -6,11 +6,17 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.CurrentCaller;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayList;
@@ -20,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
@@ -89,6 +96,11 @@ final class QueueBean implements QueueMXBean {
     @Override
     public long getDead() {
         return stat(QueueStats::dead);
+    }
+
+    @Override
+    public long getDeadMoved() {
+        return stat(stats -> MovedDeadLetters.count(stats, node));
     }
 
     @Override
@@ -223,11 +235,29 @@ final class QueueBean implements QueueMXBean {
         return rows(EnumSet.of(MessageState.DEAD), n);
     }
 
-    /** Reads one message at a time, because messages may be much larger than their rows. */
-    private List<MessageRow> rows(Set<MessageState> states, int n) {
+    @Override
+    public List<MessageRow> browseDeadMoved(int n) {
+        checkRows(n);
+        return PlainErrors.call(() -> {
+            List<MessageRow> rows = new ArrayList<>();
+            MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(name));
+            if (moved != null) {
+                CurrentCaller.authorize(Operation.BROWSE, name, moved.holder());
+                moved.scan(node, dead -> rows.add(MessageRow.of(dead)) && rows.size() < n);
+            }
+            return rows;
+        });
+    }
+
+    private static void checkRows(int n) {
         if (n < 1 || n > MAX_ROWS) {
             throw new IllegalArgumentException("n is " + n + ": it must be 1 to " + MAX_ROWS);
         }
+    }
+
+    /** Reads one message at a time, because messages may be much larger than their rows. */
+    private List<MessageRow> rows(Set<MessageState> states, int n) {
+        checkRows(n);
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
             List<MessageStatus<EncodedMessage>> next = queue().inspect(states, 0, 1);
@@ -251,6 +281,34 @@ final class QueueBean implements QueueMXBean {
     @Override
     public int requeueAll() {
         return PlainErrors.call(() -> queue().deadLetters().requeueFirst(Integer.MAX_VALUE));
+    }
+
+    @Override
+    public String redrive(int rate) {
+        RedriveOptions options = RedriveOptions.all().rate(rate);
+        Consumer<String> authorize = other -> CurrentCaller.authorize(Operation.MANAGE, name, other);
+        return PlainErrors.call(() -> BulkOperations.of(node)
+                .startRedrive(queue(), options, authorize)
+                .toString());
+    }
+
+    @Override
+    public List<String> redrives() {
+        return PlainErrors.call(() -> queue().deadLetters().redrives()).stream()
+                .map(RedriveStatus::toString)
+                .toList();
+    }
+
+    @Override
+    public String cancelRedrive(long id) {
+        return PlainErrors.call(() -> {
+            RedriveStatus status = queue().deadLetters().cancelRedrive(id);
+            if (status == null) {
+                throw new IllegalArgumentException(
+                        "queue " + name + " has no running or recent redrive " + id + ": redrives shows them");
+            }
+            return status.toString();
+        });
     }
 
     @Override

@@ -30,6 +30,18 @@ public interface QueueMXBean {
     @Description("Dead letters: browseDead shows the reasons, and requeue makes them ready again")
     long getDead();
 
+    /**
+     * Returns the number of this queue's dead letters in its dead-letter queue. While messages leave that queue, and it has
+     * others too, this is an upper bound.
+     *
+     * @since 0.4.0
+     */
+    @Description(
+            "Dead letters that wait in the deadLetterQueue: browseDeadMoved shows the reasons, and redrive returns them")
+    default long getDeadMoved() {
+        return 0;
+    }
+
     @Description("Messages dead-lettered since the queue was created")
     long getDeadLettered();
 
@@ -141,11 +153,51 @@ public interface QueueMXBean {
     @Description("Lists the dead letters, with the errors of their workers; removes nothing")
     List<MessageRow> browseDead(@Description("The maximum number of messages to list, 1 to 1000") int n);
 
+    /**
+     * Lists dead letters like {@link io.raftqueue.DeadLetters#browseMoved}.
+     *
+     * @since 0.4.0
+     */
+    @Description("Lists the dead letters that wait in the deadLetterQueue, with their ids there; removes nothing")
+    default List<MessageRow> browseDeadMoved(@Description("The maximum number of messages to list, 1 to 1000") int n) {
+        throw new UnsupportedOperationException("browseDeadMoved");
+    }
+
     @Description("Makes a dead letter ready again, at its original position")
     String requeue(@Description("The id of the message, as browseDead shows it") long id);
 
-    @Description("Makes all dead letters ready again, and returns how many there were")
+    @Description("Makes all dead letters in this queue ready again, and returns how many there were; see also redrive")
     int requeueAll();
+
+    /**
+     * Starts a {@linkplain io.raftqueue.DeadLetters#redrive redrive} of all dead letters, and returns its status.
+     *
+     * @since 0.4.0
+     */
+    @Description("Starts to return all dead letters to this queue, also those in the deadLetterQueue")
+    default String redrive(@Description("The maximum number of messages per second, or 0 for no limit") int rate) {
+        throw new UnsupportedOperationException("redrive");
+    }
+
+    /**
+     * Lists the running redrives and the last 10 that have ended, the newest first.
+     *
+     * @since 0.4.0
+     */
+    @Description("Lists the running and recent redrives with their progress, one line each")
+    default List<String> redrives() {
+        throw new UnsupportedOperationException("redrives");
+    }
+
+    /**
+     * Cancels a redrive, unless it has ended, and returns its final status.
+     *
+     * @since 0.4.0
+     */
+    @Description("Cancels a redrive; the remaining messages stay dead letters")
+    default String cancelRedrive(@Description("The id of the redrive, as redrives shows it") long id) {
+        throw new UnsupportedOperationException("cancelRedrive");
+    }
 
     /**
      * Ends the delay or lease of a message.
@@ -173,7 +225,7 @@ public interface QueueMXBean {
     @Description("Removes all ready and delayed messages, on all members, and returns how many there were")
     long purge();
 
-    @Description("Removes all dead letters, on all members, and returns how many there were")
+    @Description("Removes all dead letters in this queue, on all members, and returns how many there were")
     long purgeDead();
 
     @Description("Changes one setting of this queue on all members")

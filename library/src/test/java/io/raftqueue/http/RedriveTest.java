@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Message;
+import io.raftqueue.MessageStatus;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
@@ -16,6 +17,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -107,5 +109,25 @@ class RedriveTest {
         await().atMost(WAIT)
                 .until(() -> orders.deadLetters().redrives().stream().allMatch(RedriveStatus::hasEnded));
         assertThat(other.browse(9)).extracting(Message::payload).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void movedDeadLettersAreBrowsedAmongOtherMessagesAndRedrivenById() {
+        assertThat(orders.deadLetters().browseMoved(9)).isEmpty();
+        node.queue(parked.name(), PayloadCodec.bytes()).sendAll(Collections.nCopies(2_500, new byte[] {(byte) 0xff}));
+        orders.configure(settings -> settings.deadLetterQueue(parked.name()));
+        List.of("a", "b", "c").forEach(payload -> fail(payload, SendOptions.none()));
+        await().atMost(WAIT).until(() -> parked.size() == 2_503);
+
+        List<MessageStatus<String>> moved = orders.deadLetters().browseMoved(2);
+        orders.deadLetters()
+                .redrive(RedriveOptions.byIds(List.of(moved.get(1).message().id()))
+                        .moved(true));
+
+        assertThat(moved)
+                .map(dead -> dead.message().payload() + ": " + dead.error())
+                .containsExactly("a: no customer 7", "b: no customer 7");
+        awaitLatest(RedriveStatus.State.COMPLETED);
+        assertThat(orders.browse(9)).extracting(Message::payload).containsExactly("b");
     }
 }

@@ -1,12 +1,14 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.DeadLetters;
+import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -16,6 +18,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +52,28 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     @Override
     public List<MessageStatus<T>> browse(int limit) {
         return queue.inspect(DEAD, 0, limit);
+    }
+
+    @Override
+    public List<MessageStatus<T>> browseMoved(int limit) {
+        if (limit < 0) {
+            throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
+        }
+        queue.awaitReadBarrier();
+        MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(queue.name()));
+        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, node.clock);
+        if (moved != null && limit > 0) {
+            moved.scan(node, dead -> {
+                results.add(() -> decoded(dead, moved.holder()));
+                return results.size() < limit;
+            });
+        }
+        return results.all();
+    }
+
+    private MessageStatus<T> decoded(MessageStatus<EncodedMessage> dead, String holder) {
+        Message<T> message = queue.decoded(dead.message().payload(), "it is still in queue " + holder + ", and");
+        return new MessageStatus<>(message, dead.state(), dead.deliveryCount(), null, null, dead.error());
     }
 
     @Override

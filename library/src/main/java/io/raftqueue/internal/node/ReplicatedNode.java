@@ -60,7 +60,9 @@ import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.OriginCounts;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
@@ -126,6 +128,7 @@ public final class ReplicatedNode
 
     final Workers workers;
     private final RawQueues rawQueues = new ReplicatedRawQueues(this);
+    private final OriginScans originScans = new OriginScans(this);
 
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
@@ -397,6 +400,11 @@ public final class ReplicatedNode
     @Override
     public boolean refusesSends(String queue) {
         return member != null && member.refusesSends(queue);
+    }
+
+    @Override
+    public OriginCounts originCounts(MovedDeadLetters moved) {
+        return member == null ? OriginCounts.NONE : originScans.counts(moved);
     }
 
     @Override

@@ -86,6 +86,6 @@ record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
     @Override
     public String toString() {
         return "redrive " + id() + ": " + state() + ", " + redriven() + " redriven, " + skipped() + " skipped, "
-                + examined() + " of " + total() + " examined";
+                + examined() + " of " + total() + " examined" + (reason() == null ? "" : "; " + reason());
     }
 }

@@ -37,6 +37,11 @@ public interface NodeInternals {
         return false;
     }
 
+    /** Returns the latest counts of their dead-letter queue, and keeps them current from now on. Never blocks. */
+    default OriginCounts originCounts(MovedDeadLetters moved) {
+        return OriginCounts.NONE;
+    }
+
     /** Returns the node's certificates, or null if it does not use TLS. */
     default @Nullable NodeTls tls() {
         return null;

@@ -44,9 +44,8 @@ public record QueueMetric(String name, String description, Reader reader) {
                     QueueStats::dead),
             new QueueMetric(
                     "raftqueue_queue_dead_moved",
-                    "Dead letters that wait in the queue's deadLetterQueue, or an upper bound if others send to that too:"
-                            + " the command queue errors shows the reasons",
-                    (queue, node) -> node == null ? Double.NaN : movedDeadLetters(queue, node)),
+                    "Dead letters that wait in the queue's deadLetterQueue: the command queue errors shows the reasons",
+                    (queue, node) -> node == null ? Double.NaN : MovedDeadLetters.count(queue, node)),
             queue(
                     "bytes",
                     "Payload bytes of all messages except dead letters: sends are rejected at the queue's"
@@ -116,18 +115,6 @@ public record QueueMetric(String name, String description, Reader reader) {
 
     private static QueueMetric queue(String name, String description, ToDoubleFunction<QueueStats> value) {
         return new QueueMetric("raftqueue_queue_" + name, description, (queue, node) -> value.applyAsDouble(queue));
-    }
-
-    /**
-     * Returns how many of the queue's dead letters wait in its dead-letter queue. Only their bodies name their origin,
-     * so this is an upper bound if that queue has other messages too.
-     */
-    public static long movedDeadLetters(QueueStats queue, RaftNode node) {
-        String name = queue.settings().deadLetterQueue();
-        QueueStats holder = name == null ? null : node.queueStats(name);
-        return holder == null
-                ? 0
-                : Math.min(holder.depth() + holder.delayed(), Math.max(0, queue.setAside() - queue.dead()));
     }
 
     /** Returns 0 if the queue has no rate limit. */

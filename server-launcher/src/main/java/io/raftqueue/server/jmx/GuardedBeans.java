@@ -4,6 +4,7 @@ import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.access.Audit;
 import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -25,6 +26,7 @@ import javax.management.MBeanServerNotification;
 import javax.management.Notification;
 import javax.management.ObjectInstance;
 import javax.management.ObjectName;
+import javax.management.RuntimeMBeanException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +115,10 @@ final class GuardedBeans implements InvocationHandler {
                     throw accessDenied(client, "an MBean cannot be a listener");
                 }
             }
-            case "invoke" -> checkOperation(client, (ObjectName) args[0], String.valueOf(args[1]), (Object[]) args[2]);
+            case "invoke" -> {
+                return invokeOperation(
+                        client, (ObjectName) args[0], String.valueOf(args[1]), (Object[]) args[2], (String[]) args[3]);
+            }
             default -> throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
         }
         try {
@@ -173,6 +178,24 @@ final class GuardedBeans implements InvocationHandler {
         return name != null && name.startsWith("\"") ? ObjectName.unquote(name) : name;
     }
 
+    private @Nullable Object invokeOperation(
+            Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
+            throws JMException {
+        checkOperation(client, bean, operation, arguments);
+        CurrentCaller.set(caller(client, queue(bean), operation));
+        try {
+            return beans.invoke(bean, operation, arguments, types);
+        } catch (RuntimeMBeanException e) {
+            if (e.getCause() instanceof SecurityException denied) {
+                Audit.log(client.name(), from, Audit.shortened("JMX " + operation + " of " + bean) + " refused");
+                throw denied;
+            }
+            throw e;
+        } finally {
+            CurrentCaller.clear();
+        }
+    }
+
     private void checkOperation(Client client, ObjectName bean, String operation, Object @Nullable [] arguments)
             throws JMException {
         if (bean.getDomain().equals(JAVA_DOMAIN)) {
@@ -209,10 +232,10 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private static void authorizeChange(Client client, @Nullable String queue, String method, List<String> arguments) {
-        String has = ", and this client has only: " + client.allowed();
+
         if (queue == null) {
             if (!client.mayEverywhere(ClientRole.ADMIN)) {
-                throw accessDenied(client, method + " needs role admin" + has);
+                throw missingRole(client, method, "admin");
             }
             return;
         }
@@ -224,14 +247,22 @@ final class GuardedBeans implements InvocationHandler {
         boolean setsTarget = operation == Operation.CONFIGURE
                 && arguments.size() == 2
                 && arguments.get(0).equals("deadLetterQueue");
-        Operation.Caller caller = (role, name) -> {
+        operation.authorize(
+                caller(client, queue, method),
+                queue,
+                setsTarget ? arguments.get(1).trim() : null);
+    }
+
+    private static Operation.Caller caller(Client client, @Nullable String queue, String method) {
+        return (role, name) -> {
             if (!client.may(role, name)) {
-                throw accessDenied(
-                        client,
-                        method + " needs role " + role.word() + (name.equals(queue) ? "" : " for queue " + name) + has);
+                throw missingRole(client, method, role.word() + (name.equals(queue) ? "" : " for queue " + name));
             }
         };
-        operation.authorize(caller, queue, setsTarget ? arguments.get(1).trim() : null);
+    }
+
+    private static SecurityException missingRole(Client client, String method, String role) {
+        return accessDenied(client, method + " needs role " + role + ", and this client has only: " + client.allowed());
     }
 
     private static SecurityException accessDenied(Client client, String reason) {

@@ -88,6 +88,15 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
         assertThat(run("search", name, "host1", "--moved").lines()).hasSize(1);
     }
 
+    @Test
+    void aQueueIsNotReportedForTheDeadLettersOfAnother() {
+        assertThat(run("redrive", name).code()).isZero();
+
+        await().atMost(WAIT)
+                .untilAsserted(() ->
+                        assertThat(run("status").err()).contains("the dead-letter queue of " + other.name() + "."));
+    }
+
     /** A script would take the ids of the dead-letter queue for those of this queue. */
     @Test
     void scriptsGetThemOnlyOnRequest() {

@@ -143,7 +143,9 @@ final class EveryInterface implements AutoCloseable {
 
     Outcome jmx(String client, ObjectName bean, String operation, Object... arguments) throws JMException {
         String[] types = Stream.of(arguments)
-                .map(argument -> argument instanceof Long ? "long" : String.class.getName())
+                .map(argument -> argument instanceof Long
+                        ? "long"
+                        : argument instanceof Integer ? "int" : String.class.getName())
                 .toArray(String[]::new);
         try {
             GuardedBeans.of(

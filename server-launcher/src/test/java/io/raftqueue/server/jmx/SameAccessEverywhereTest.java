@@ -222,7 +222,7 @@ class SameAccessEverywhereTest {
                             Stream.of(arguments)
                                     .map(each -> each instanceof Character message
                                             ? (Object) subject.id(message)
-                                            : subject.fill((String) each))
+                                            : each instanceof String text ? subject.fill(text) : each)
                                     .toArray()));
         }
 
@@ -433,11 +433,14 @@ class SameAccessEverywhereTest {
         return Stream.of(
                 served("redrive in place", ADMINS, "-a:dead +a:ready +redrive=completed")
                         .http("POST ~/redrives?ids=#a")
-                        .java(queue -> queue.deadLetters().redrive(RedriveOptions.all())),
+                        .java(queue -> queue.deadLetters().redrive(RedriveOptions.all()))
+                        .jmx("redrive", 0),
                 served("redrive from a dead-letter queue", ADMINS, "+a:ready +redrive=completed")
-                        .redrive("$queue-dead", null),
+                        .redrive("$queue-dead", null)
+                        .jmx("redrive", 0),
                 served("redrive from another team's queue", OPS, "+a:ready +redrive=completed")
-                        .redrive("hr-$queue", null),
+                        .redrive("hr-$queue", null)
+                        .jmx("redrive", 0),
                 served("redrive to another queue", ADMINS, "+redrive=completed").redrive("$queue-dead", "shop-dead"),
                 served("redrive to another team's queue", OPS, "+redrive=completed")
                         .redrive("$queue-dead", "payroll"),
@@ -453,6 +456,7 @@ class SameAccessEverywhereTest {
                                         subject.fill(
                                                 "POST /queues/$queue/redrives/" + subject.redriveId() + "/cancel")))
                         .javaWith((queue, subject) -> queue.deadLetters().cancelRedrive(subject.redriveId()))
+                        .jmx("cancelRedrive", 1L)
                         .through(
                                 "SQS",
                                 (client, subject) -> server.sqs(client, "CancelMessageMoveTask", subject.moveTask)));
@@ -575,6 +579,18 @@ class SameAccessEverywhereTest {
             assertThat(server.http("shop-only", "GET " + path + route)).isEqualTo(Outcome.DENIED);
             assertThat(server.http("reader", "GET " + path + route)).isEqualTo(Outcome.SERVED);
         }
+        for (var expected :
+                Map.of("shop-only", Outcome.DENIED, "reader", Outcome.SERVED).entrySet()) {
+            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "browseDeadMoved", 9))
+                    .isEqualTo(expected.getValue());
+            assertThat(server.java(
+                            expected.getKey(),
+                            client -> client.queue(queue.name(), PayloadCodec.string())
+                                    .deadLetters()
+                                    .browseMoved(9)))
+                    .isEqualTo(expected.getValue());
+        }
+        assertThat(server.jmx("reader", server.bean(queue.name()), "redrives")).isEqualTo(Outcome.SERVED);
         for (String route : List.of(
                 "/redrives?all=true&moved=true",
                 "/dead-letters:delete?all=true&moved=true",

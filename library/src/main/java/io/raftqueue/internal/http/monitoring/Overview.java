@@ -10,8 +10,8 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.spi.QueueMetric;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             issues.addAll(NodeHealth.of(status));
         }
         Set<String> holders = queues.stream()
-                .filter(queue -> QueueMetric.movedDeadLetters(queue, node) > 0)
+                .filter(queue -> MovedDeadLetters.count(queue, node) > 0)
                 .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))
                 .collect(Collectors.toSet());
         // Without a leader nothing can be consumed, and a dead-letter queue needs no consumers.
@@ -76,7 +76,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
                 this::refusesSends));
         issues.addAll(QueueHealth.ofDeadLetterQueues(
                 queues,
-                queue -> seesDeadLetterQueue(principal, queue) ? QueueMetric.movedDeadLetters(queue, node) : 0,
+                queue -> seesDeadLetterQueue(principal, queue) ? MovedDeadLetters.count(queue, node) : 0,
                 node::queueStats));
         issues.sort(Comparator.comparing(issue -> !issue.critical()));
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
@@ -84,7 +84,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             writeQueue(out, queue);
             if (seesDeadLetterQueue(principal, queue)) {
                 out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
-                out.writeNumberField("deadMoved", QueueMetric.movedDeadLetters(queue, node));
+                out.writeNumberField("deadMoved", MovedDeadLetters.count(queue, node));
             }
             List<String> may = roles(role -> principal.may(role, queue.name()));
             if (!may.equals(everywhere)) {

@@ -11,6 +11,7 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;

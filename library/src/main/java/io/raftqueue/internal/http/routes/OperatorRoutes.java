@@ -15,6 +15,7 @@ import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +37,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> requeueEdited(Call call) {
-        Duration timeout = TimeParameters.timeout(call, MovedDeadLetters.PARAMETER);
+        Duration timeout = TimeParameters.timeout(call, MovedParameter.NAME);
         Unsupported.rejectConditions(call);
         Unsupported.rejectIdempotencyKey(call);
         long id = Uri.id("id", call.uri().path().get(3));
@@ -48,7 +49,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
         String contentType = QueueRoutes.contentType(call);
         EncodedMessage edited = SendJson.message(call.body(), contentType);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
-        MovedDeadLetters moved = MovedDeadLetters.requested(call, node, Operation.MANAGE);
+        MovedDeadLetters moved = MovedParameter.requested(call, node, Operation.MANAGE);
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             boolean requeued = moved == null
                     ? queue.deadLetters().requeue(id, edited)

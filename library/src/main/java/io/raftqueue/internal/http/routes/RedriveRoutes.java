@@ -28,8 +28,7 @@ record RedriveRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> start(Call call) {
-        Duration timeout =
-                TimeParameters.timeout(call, "all", "ids", "error", MovedDeadLetters.PARAMETER, "to", "rate");
+        Duration timeout = TimeParameters.timeout(call, "all", "ids", "error", MovedParameter.NAME, "to", "rate");
         Unsupported.rejectBody(call);
         Unsupported.rejectConditions(call);
         Unsupported.rejectIdempotencyKey(call);
@@ -50,8 +49,8 @@ record RedriveRoutes(RaftNode node, QueueRoutes queues) {
         RedriveOptions options = error != null
                 ? RedriveOptions.byError(error)
                 : ids.isEmpty() ? RedriveOptions.all() : RedriveOptions.byIds(ids);
-        if (uri.parameter(MovedDeadLetters.PARAMETER) != null) {
-            options = options.moved(uri.flag(MovedDeadLetters.PARAMETER));
+        if (uri.parameter(MovedParameter.NAME) != null) {
+            options = options.moved(uri.flag(MovedParameter.NAME));
         }
         String target = uri.parameter("to");
         return (target == null ? options : options.to(target)).rate(uri.number("rate", 0, RedriveLimits.MAX_RATE, 0));

@@ -18,6 +18,7 @@ import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -108,14 +109,14 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 "state",
                 "limit",
                 "from",
-                MovedDeadLetters.PARAMETER,
+                MovedParameter.NAME,
                 MessageScan.CURSOR,
                 MessageScan.SCAN,
                 PayloadMode.PARAMETER);
         PayloadMode mode = PayloadMode.of(call.uri());
         MessageFilter filter = MessageFilter.of(call.uri());
         var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
-        MessageScan scan = scan(call, ALL, MovedDeadLetters.requested(call, node, Operation.BROWSE), timeout);
+        MessageScan scan = scan(call, ALL, MovedParameter.requested(call, node, Operation.BROWSE), timeout);
         return scan.run(call, throttle, message -> !filter.matches(message) || matches.add(message))
                 .thenApply(unused -> finish(
                         matches.out, "]," + JsonText.object(scan::writeProgress).substring(1) + "\n"));
@@ -149,9 +150,9 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
 
     private CompletableFuture<Response> errors(Call call) {
         Duration timeout =
-                TimeParameters.timeout(call, "state", MovedDeadLetters.PARAMETER, MessageScan.CURSOR, MessageScan.SCAN);
+                TimeParameters.timeout(call, "state", MovedParameter.NAME, MessageScan.CURSOR, MessageScan.SCAN);
         var groups = new ErrorGroups();
-        MessageScan scan = scan(call, DEAD, MovedDeadLetters.requested(call, node, Operation.BROWSE), timeout);
+        MessageScan scan = scan(call, DEAD, MovedParameter.requested(call, node, Operation.BROWSE), timeout);
         return scan.run(call, throttle, groups::add)
                 .thenApply(unused ->
                         Response.json(200, withProgress(scan, groups::write)).with("Cache-Control", "no-store"));
@@ -160,15 +161,15 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     /** Safe to repeat: a message that is no longer a dead letter is skipped. */
     private CompletableFuture<Response> change(Call call, boolean requeue) {
         Duration timeout = TimeParameters.timeout(
-                call, "ids", "error", "all", MovedDeadLetters.PARAMETER, MessageScan.CURSOR, MessageScan.SCAN);
+                call, "ids", "error", "all", MovedParameter.NAME, MessageScan.CURSOR, MessageScan.SCAN);
         Unsupported.rejectBody(call);
-        if (requeue && call.uri().flag(MovedDeadLetters.PARAMETER)) {
+        if (requeue && call.uri().flag(MovedParameter.NAME)) {
             throw Problem.MALFORMED.reject("this route requeues in place: POST /queues/" + QueueRoutes.name(call)
                     + "/redrives takes the same selection, and moves dead letters back from a dead-letter queue");
         }
         MessageFilter filter = MessageFilter.of(call.uri());
         List<Long> listed = selectedIds(call);
-        MovedDeadLetters moved = MovedDeadLetters.requested(call, node, Operation.MANAGE);
+        MovedDeadLetters moved = MovedParameter.requested(call, node, Operation.MANAGE);
         RaftQueue<EncodedMessage> queue = holder(call, moved, timeout);
         String verb = requeue ? "requeued" : "deleted";
         ToLongBiFunction<RaftQueue<?>, List<Long>> action = action(requeue, moved);

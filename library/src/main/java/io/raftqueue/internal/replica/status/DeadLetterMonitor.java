@@ -81,7 +81,8 @@ public final class DeadLetterMonitor {
     private static String whereToLook(ReplicatedQueueStats queue) {
         String target = queue.settings().deadLetterQueue();
         return target != null
-                ? "; failed and rejected ones are moved to queue " + target + ", where the header :error shows why"
+                ? "; failed and rejected ones are moved to queue " + target
+                        + ", where the header :error shows why, and so does deadLetters().browseMoved"
                 : ", and " + queue.deliveries().dead() + " in all: GET /queues/" + queue.name()
                         + "/messages?state=dead shows why, and so does deadLetters()";
     }

@@ -1,0 +1,28 @@
+package io.raftqueue.internal.access;
+
+/**
+ * The remote client on whose behalf this thread runs an MBean operation. JMX has no parameter for it, and only the operation
+ * knows which dead-letter queue it is about to use.
+ */
+public final class CurrentCaller {
+    private static final ThreadLocal<Operation.Caller> CALLER = new ThreadLocal<>();
+
+    private CurrentCaller() {}
+
+    /** Throws the client's refusal unless it may perform the operation. A local client may do whatever the process can. */
+    public static void authorize(Operation operation, String queue, String otherQueue) {
+        Operation.Caller caller = CALLER.get();
+        if (caller != null) {
+            operation.authorize(caller, queue, otherQueue);
+        }
+    }
+
+    /** Must be followed by {@link #clear} on the same thread. */
+    public static void set(Operation.Caller caller) {
+        CALLER.set(caller);
+    }
+
+    public static void clear() {
+        CALLER.remove();
+    }
+}

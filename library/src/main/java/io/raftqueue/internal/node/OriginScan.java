@@ -1,0 +1,125 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.MessageState;
+import io.raftqueue.QueueStats;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.Origin;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.OriginCounts;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the {@link OriginCounts} of one dead-letter queue current. New messages are read once, and all are read again after
+ * some have left. One thread at a time may call {@link #advance}; the other methods are thread-safe.
+ */
+final class OriginScan {
+    /** Includes leased messages, because they return without a trace in the stats. */
+    private static final Set<MessageState> LIVE = Set.of(MessageState.READY, MessageState.DELAYED, MessageState.LEASED);
+
+    /** Changes whenever a message leaves the {@link #LIVE} states, or returns to them. */
+    private record Removals(long removed, long deadLettered, long putBack) {
+        static Removals of(ReplicatedQueueStats queue) {
+            long removed =
+                    queue.sent() - queue.totalMessages() + queue.deliveries().dead();
+            return new Removals(removed, queue.deliveries().deadLettered(), queue.putBack());
+        }
+    }
+
+    private final ReplicatedNode node;
+    final String queue;
+    private final Set<String> sources = ConcurrentHashMap.newKeySet();
+    private volatile OriginCounts counts = OriginCounts.NONE;
+
+    /** As of the previous call. */
+    private Removals seen;
+
+    /** When the first message was read; null before that. */
+    private @Nullable Removals scanned;
+
+    private final Map<String, Long> bySource = new HashMap<>();
+    private Map<String, Long> departedBefore = Map.of();
+    private long sent;
+    private long nextId;
+    private long endId;
+
+    OriginScan(ReplicatedNode node, ReplicatedQueueStats stats) {
+        this.node = node;
+        this.queue = stats.name();
+        this.seen = Removals.of(stats);
+    }
+
+    OriginCounts countsFor(String source) {
+        sources.add(source);
+        return counts;
+    }
+
+    /** Reads messages until the counts are current or the time is up. */
+    void advance(BooleanSupplier hasTime) {
+        if (nextId >= endId && !begin()) {
+            return;
+        }
+        boolean exhausted = node.scan(node.queue(queue, PayloadCodec.raw()), LIVE, nextId, status -> {
+            long id = status.message().id();
+            Origin origin = Origin.of(status.message().headers());
+            if (id < endId && origin != null) {
+                count(origin.source());
+            }
+            nextId = Math.min(endId, id + 1);
+            return nextId < endId && hasTime.getAsBoolean();
+        });
+        if (exhausted || nextId == endId) {
+            nextId = endId;
+            counts = new OriginCounts(sent, Map.copyOf(bySource), departedBefore);
+        }
+    }
+
+    /** An import can store any origin, so their number needs a limit. */
+    private void count(String source) {
+        if (bySource.size() < QueueState.MAX_QUEUES || sources.contains(source)) {
+            bySource.merge(source, 1L, Long::sum);
+        }
+    }
+
+    /** Returns false if nothing has changed, or messages are still leaving: the result would be outdated at once. */
+    private boolean begin() {
+        Map<String, Long> departed = readSources(); // first, so that a concurrent move is not missed
+        ReplicatedQueueStats stats = node.backend.queueStats(queue);
+        if (stats == null) {
+            return false;
+        }
+        Removals before = seen;
+        seen = Removals.of(stats);
+        if (!seen.equals(before)
+                || (seen.equals(scanned) && stats.nextId() == endId && departed.equals(departedBefore))) {
+            return false;
+        }
+        if (!seen.equals(scanned)) {
+            scanned = seen;
+            bySource.clear();
+            nextId = 0;
+        }
+        departedBefore = departed;
+        sent = stats.sent();
+        endId = stats.nextId();
+        return true;
+    }
+
+    private Map<String, Long> readSources() {
+        Map<String, Long> departed = new HashMap<>();
+        for (String source : sources) {
+            QueueStats stats = node.queueStats(source);
+            if (stats == null) {
+                sources.remove(source);
+            } else {
+                departed.put(source, OriginCounts.departed(stats));
+            }
+        }
+        return departed;
+    }
+}

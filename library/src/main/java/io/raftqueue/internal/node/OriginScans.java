@@ -1,0 +1,89 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.spi.OriginCounts;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the messages of dead-letter queues by their origin, in the background, because only their bodies name it. A queue
+ * is scanned from the first request for its counts until it is deleted. All scans together take a twentieth of one thread's
+ * time. Thread-safe.
+ */
+final class OriginScans {
+    private static final Logger LOG = LoggerFactory.getLogger(OriginScans.class);
+    private static final long INTERVAL_MILLIS = 1_000;
+    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final ReplicatedNode node;
+
+    /** By the uid of the queue. */
+    private final ConcurrentNavigableMap<Long, OriginScan> scans = new ConcurrentSkipListMap<>();
+
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    /** The queue that had the last turn. Only the running round uses it. */
+    private long lastUid;
+
+    OriginScans(ReplicatedNode node) {
+        this.node = node;
+    }
+
+    OriginCounts counts(MovedDeadLetters moved) {
+        ReplicatedQueueStats holder = node.backend.queueStats(moved.holder());
+        if (holder == null) {
+            return OriginCounts.NONE;
+        }
+        if (!scheduled.getAndSet(true)) {
+            var unused = node.threads.timer.scheduleWithFixedDelay(
+                    DaemonThreads.repeatable(this::tick), INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+        return scans.computeIfAbsent(holder.uid(), uid -> new OriginScan(node, holder))
+                .countsFor(moved.source());
+    }
+
+    private void tick() {
+        if (!scans.isEmpty() && !running.get()) {
+            node.threads.readers().execute(this::runRound);
+        }
+    }
+
+    private void runRound() {
+        if (running.getAndSet(true)) {
+            return;
+        }
+        try {
+            long end = node.clock.nanoTime() + ROUND_NANOS;
+            advanceInTurn(() -> node.clock.nanoTime() - end < 0);
+        } catch (RaftQueueException e) {
+            LOG.debug("cannot count dead letters; the node's own health shows why", e);
+        } finally {
+            running.set(false);
+        }
+    }
+
+    private void advanceInTurn(BooleanSupplier hasTime) {
+        for (int left = scans.size(); left > 0 && hasTime.getAsBoolean(); left--) {
+            Map.Entry<Long, OriginScan> next =
+                    Objects.requireNonNullElse(scans.higherEntry(lastUid), scans.firstEntry());
+            lastUid = next.getKey();
+            ReplicatedQueueStats stats = node.backend.queueStats(next.getValue().queue);
+            if (stats == null || stats.uid() != lastUid) {
+                scans.remove(lastUid);
+            } else {
+                next.getValue().advance(hasTime);
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.Origin;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The dead letters of a queue that wait in its dead-letter queue, which may also hold other messages. They have the ids of
+ * the dead-letter queue.
+ */
+public record MovedDeadLetters(String source, String holder) {
+    /** A leased message belongs to a consumer of the dead-letter queue, and a dead one to that queue itself. */
+    public static final Set<MessageState> STATES = Set.of(MessageState.READY, MessageState.DELAYED);
+
+    /** Returns null if the queue does not exist or has no dead-letter queue. */
+    public static @Nullable MovedDeadLetters of(@Nullable QueueStats source) {
+        String holder = source == null ? null : source.settings().deadLetterQueue();
+        return source == null || holder == null ? null : new MovedDeadLetters(source.name(), holder);
+    }
+
+    /** Returns their number for a queue, as {@link OriginCounts#estimate} describes. Never blocks. */
+    public static long count(QueueStats source, RaftNode node) {
+        MovedDeadLetters moved = of(source);
+        QueueStats holder = moved == null ? null : node.queueStats(moved.holder);
+        return moved == null || holder == null || holder.depth() + holder.delayed() == 0
+                ? 0
+                : NodeInternals.of(node).originCounts(moved).estimate(source, holder);
+    }
+
+    /** Returns a message of the dead-letter queue as a dead letter of the source, or null if it is none. */
+    public @Nullable MessageStatus<EncodedMessage> view(@Nullable MessageStatus<EncodedMessage> status) {
+        if (status == null || !STATES.contains(status.state())) {
+            return null;
+        }
+        Map<String, String> headers = status.message().headers();
+        Origin origin = Origin.of(headers);
+        if (origin == null || !origin.source().equals(source)) {
+            return null;
+        }
+        int deliveries = (int) Math.min(Integer.MAX_VALUE, origin.deliveries());
+        return new MessageStatus<>(status.message(), MessageState.DEAD, deliveries, null, null, Origin.error(headers));
+    }
+
+    /** Returns those of the ids that are such dead letters. Blocks. */
+    public List<Long> among(List<Long> ids, RaftQueue<EncodedMessage> holderQueue) {
+        return ids.stream().filter(id -> view(holderQueue.find(id)) != null).toList();
+    }
+
+    /** Passes those that exist now to the visitor, in id order, until it returns false. Blocks. */
+    public void scan(RaftNode node, Predicate<MessageStatus<EncodedMessage>> visitor) {
+        RaftQueue<EncodedMessage> queue = node.queue(holder, PayloadCodec.raw());
+        var unused = queue.size(); // a read barrier
+        BulkOperations bulk = BulkOperations.of(node);
+        long end = bulk.nextMessageId(holder);
+        bulk.scan(queue, STATES, 0, status -> {
+            MessageStatus<EncodedMessage> dead = view(status);
+            return status.message().id() < end && (dead == null || visitor.test(dead));
+        });
+    }
+}

@@ -1,0 +1,30 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.QueueStats;
+import java.util.Map;
+
+/**
+ * The result of a scan that counted the messages of a dead-letter queue by the queue that they came from.
+ *
+ * @param sent how many messages the dead-letter queue had ever accepted when the scan began
+ * @param departedBefore {@link #departed} of each known source when the scan began
+ */
+public record OriginCounts(long sent, Map<String, Long> bySource, Map<String, Long> departedBefore) {
+    /** Stands for a queue that has not been scanned. */
+    public static final OriginCounts NONE = new OriginCounts(0, Map.of(), Map.of());
+
+    /** Returns how many dead letters have ever left a queue, by a move or otherwise. */
+    public static long departed(QueueStats source) {
+        return source.setAside() - source.dead();
+    }
+
+    /**
+     * Returns how many dead letters of the source wait in its dead-letter queue. If that has other messages too, the
+     * result may include some that are leased, or were removed after the scan.
+     */
+    public long estimate(QueueStats source, QueueStats holder) {
+        long departedSince = departed(source) - departedBefore.getOrDefault(source.name(), 0L);
+        long arrivedSince = Math.max(0, Math.min(departedSince, holder.sent() - sent));
+        return Math.min(holder.depth() + holder.delayed(), bySource.getOrDefault(source.name(), 0L) + arrivedSince);
+    }
+}

@@ -1,0 +1,92 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.RaftQueue;
+import io.raftqueue.TestNodes;
+import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The counts of the queues "a" and "b", which share a dead-letter queue. */
+class OriginScanTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+
+    @AutoClose
+    private final ReplicatedNode node = (ReplicatedNode) TestNodes.temporary();
+
+    private final RaftQueue<String> parked = node.queue("parked", PayloadCodec.string());
+    private final OriginScan scan;
+
+    OriginScanTest() {
+        parked.configure(settings -> settings);
+        List.of("a", "a", "b", "b").forEach(this::fail);
+        scan = new OriginScan(node, node.backend.queueStats("parked"));
+    }
+
+    private void fail(String source) {
+        long before = parked.size();
+        RaftQueue<String> queue = node.queue(source, PayloadCodec.string());
+        queue.configure(settings -> settings.deadLetterQueue("parked"));
+        queue.send("m");
+        queue.leaseAsync(WAIT).join().reject("no");
+        await().pollInterval(Duration.ofMillis(10)).atMost(WAIT).until(() -> parked.size() > before);
+    }
+
+    private List<Long> counts() {
+        return Stream.of("a", "b")
+                .map(source -> scan.countsFor(source).estimate(node.queueStats(source), node.queueStats("parked")))
+                .toList();
+    }
+
+    /** Each round has the time for one message. */
+    private void advance(int rounds) {
+        for (int i = 0; i < rounds; i++) {
+            scan.advance(() -> false);
+        }
+    }
+
+    @Test
+    void removalsAreCountedOnceTheyHaveStopped() {
+        advance(4);
+        for (long id = 1; id <= 2; id++) {
+            parked.delete(id);
+            scan.advance(() -> true);
+            assertThat(counts()).containsExactly(2L, 2L);
+        }
+
+        advance(2);
+
+        assertThat(counts()).containsExactly(0L, 2L);
+    }
+
+    @Test
+    void anArrivalCountsAtOnceAndOnlyForItsSource() {
+        parked.delete(1);
+        assertThat(counts()).containsExactly(2L, 2L);
+        advance(2);
+        fail("b"); // during the scan
+        advance(2);
+        assertThat(counts()).containsExactly(1L, 3L);
+
+        advance(1);
+
+        assertThat(scan.countsFor("b").bySource()).isEqualTo(Map.of("a", 1L, "b", 3L));
+        assertThat(counts()).containsExactly(1L, 3L);
+    }
+
+    @Test
+    void aMessageThatWasLeasedDuringTheScanIsNotMissed() {
+        var leased = parked.leaseAsync(WAIT).join();
+        advance(4);
+
+        leased.release();
+
+        assertThat(counts()).containsExactly(2L, 2L);
+    }
+}
