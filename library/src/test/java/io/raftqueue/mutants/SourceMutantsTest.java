@@ -120,8 +120,8 @@ class SourceMutantsTest {
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(
                         "queue/AtomicSend",
-                        "message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())",
-                        "message.fingerprint(0, true)")),
+                        "message.fingerprint(0, queues.rules())",
+                        "message.fingerprint(0, Rules.of(5))")),
         FAILED_DRAIN_LOSES_MESSAGES(
                 "node.QueueViewTest#drainToFullTargetLosesNothing",
                 change(

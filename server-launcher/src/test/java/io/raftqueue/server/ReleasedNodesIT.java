@@ -9,6 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.server.ReleasedClientsIT.Level7Program;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
@@ -192,6 +193,9 @@ class ReleasedNodesIT {
 
         assertThat(client.awaitExit()).as(client::toString).isZero();
         assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
+        // Only level 8 ignores this header when it compares a retry. An import can bring it into an older cluster.
+        http = cluster.httpAddress(0);
+        succeeds("send", "traced", "1", "--key=A-1", "--header=" + ReservedHeaders.REQUEST_TRACE + "=Root=1");
         awaitEqualHashes(cluster);
     }
 

@@ -101,9 +101,7 @@ final class AtomicSend {
             boolean keyed = keys != Keys.IGNORED
                     && message.key() != null
                     && target.settings.get(Setting.DEDUPLICATION_WINDOW) > 0;
-            long content = keyed || previous != null
-                    ? message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())
-                    : 0;
+            long content = keyed || previous != null ? message.fingerprint(0, queues.rules()) : 0;
             Long fingerprint = previous != null
                     ? (Long) previous.fingerprint()
                     : keyed ? target.newKeys.putIfAbsent(message.key(), content) : null;

@@ -144,14 +144,14 @@ public final class MessageBody {
      * Returns a 64-bit FNV-1a hash of the content, excluding the send time and the idempotency key.
      *
      * @param seed the hash of the preceding contents, or 0 for the first
-     * @param includeTraceHeaders whether trace headers are included
+     * @param rules decide which headers are included
      */
-    long fingerprint(long seed, boolean includeTraceHeaders) {
+    long fingerprint(long seed, Rules rules) {
         long fingerprint = fingerprint(seed ^ 0xcbf29ce484222325L, bytes, offset, size);
         fingerprint = fingerprint(fingerprint, contentType.getBytes(StandardCharsets.UTF_8));
         for (Map.Entry<String, String> header : headers.entrySet()) {
             String name = header.getKey();
-            if (includeTraceHeaders || !(isTraceHeader(name) || name.equals(ReservedHeaders.REQUEST_TRACE))) {
+            if (rules.fingerprints(name)) {
                 fingerprint = fingerprint(fingerprint, name.getBytes(StandardCharsets.UTF_8));
                 fingerprint = fingerprint(fingerprint, header.getValue().getBytes(StandardCharsets.UTF_8));
             }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.text.ReservedHeaders;
+
 /**
  * The rules that differ between format levels. This is the only class that maps levels to rules: {@link Queues} holds
  * the rules for its level, and other classes consult them rather than the level.
@@ -33,6 +35,7 @@ package io.raftqueue.internal.queue;
  * @param purgesFifoKeys whether the purge of an SQS FIFO queue removes its idempotency keys
  * @param recordsEndings whether a message records that its leases expired, or that its last delivery was released
  * @param saltsMessageIds whether a new queue gets a {@link QueueMetadata#idSalt}
+ * @param ignoresRequestTrace whether a retried send may have another {@link ReservedHeaders#REQUEST_TRACE}
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -58,6 +61,7 @@ record Rules(
         boolean purgesFifoKeys,
         boolean recordsEndings,
         boolean saltsMessageIds,
+        boolean ignoresRequestTrace,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -84,6 +88,13 @@ record Rules(
         static final Limits BEFORE_LEVEL_8 = new Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000);
     }
 
+    /** Whether this header counts as content when a retried send is compared with the first. */
+    boolean fingerprints(String header) {
+        return MessageBody.isTraceHeader(header)
+                ? fingerprintsTraceHeaders
+                : !(ignoresRequestTrace && header.equals(ReservedHeaders.REQUEST_TRACE));
+    }
+
     static Rules of(int level) {
         boolean level5 = level >= CommandCodec.LEVEL_5;
         boolean level6 = level >= CommandCodec.LEVEL_6;
@@ -103,6 +114,7 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -55,7 +55,7 @@ final class SendRules {
         }
         long content = command.bodies();
         for (OutgoingMessage item : command.sendings()) {
-            content = item.message().fingerprint(content, false);
+            content = item.message().fingerprint(content, queues.rules());
         }
         QueueData existing = queues.find(command.queue());
         UUID hash = existing == null ? null : RecentSends.hash(existing.uid(), retryId, content);
@@ -178,7 +178,7 @@ final class SendRules {
     }
 
     private long fingerprint(SendingCommand.AckAndSend command) {
-        return command.fingerprint(queues.rules().fingerprintsTraceHeaders());
+        return command.fingerprint(queues.rules());
     }
 
     /** Returns the result for a retried ack, even if its queue has been deleted; null if this is the first attempt. */

@@ -352,12 +352,12 @@ public sealed interface SendingCommand extends Command {
         /**
          * Returns a hash of the sends, used to check that a retried command has the same ones.
          *
-         * @param includeTraceHeaders see {@link MessageBody#fingerprint}
+         * @param rules see {@link MessageBody#fingerprint}
          */
-        long fingerprint(boolean includeTraceHeaders) {
+        long fingerprint(Rules rules) {
             long fingerprint = 0;
             for (TargetedSend send : sends) {
-                fingerprint = send.message().fingerprint(fingerprint, includeTraceHeaders) * 31
+                fingerprint = send.message().fingerprint(fingerprint, rules) * 31
                         + send.queue().hashCode();
                 if (send.hasTimes()) {
                     long delay = send.sending().scheduling().fixedTime()

@@ -7,8 +7,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message headers whose names start with a colon, which users cannot set as headers. They are stored data, so their
- * names and formats must not change. An import or a codec can store any text in them.
+ * The message headers that RaftQueue sets itself. Users cannot set those whose names start with a colon. They are stored
+ * data, so their names and formats must not change. An import or a codec can store any text in them.
+ *
+ * <p>Released clients refuse to copy a message that has a colon header unknown to them, so a new header that the server
+ * adds unasked has no colon. The prefix {@code aws.} keeps it out of the SQS attributes, which cannot have such a name.
  */
 public final class ReservedHeaders {
     /** The message group. */
@@ -42,17 +45,16 @@ public final class ReservedHeaders {
     public static final String TRACE = ":trace";
 
     /** The {@code X-Amzn-Trace-Id} of the request that sent the message. Unlike {@link #TRACE}, it may differ in a retry. */
-    public static final String REQUEST_TRACE = ":requestTrace";
+    public static final String REQUEST_TRACE = "aws.sqs.requestTrace";
 
     /** The salt of the SQS {@code MessageId} in the queue of {@link #ORIGIN}, if the message's queue has another. */
-    public static final String ID_SALT = ":idSalt";
+    public static final String ID_SALT = "aws.sqs.idSalt";
 
     /** Tells a send that the TTL of an imported message is what remains of a queue's. It is neither transmitted nor stored. */
     public static final String TTL_FROM_QUEUE = ":ttlFromQueue";
 
     /** These only describe a message, so a copy keeps them. */
-    private static final Set<String> DESCRIPTIVE =
-            Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE, REQUEST_TRACE, ID_SALT);
+    private static final Set<String> DESCRIPTIVE = Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE);
 
     private ReservedHeaders() {}
 

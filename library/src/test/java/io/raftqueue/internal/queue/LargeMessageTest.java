@@ -37,7 +37,7 @@ class LargeMessageTest {
             MessageBody view = command.body(0);
             assertThat(view).isEqualTo(message).hasSameHashCodeAs(message);
             assertThat(view.payload()).isEqualTo(message.payload());
-            assertThat(view.fingerprint(0, true)).isEqualTo(message.fingerprint(0, true));
+            assertThat(view.fingerprint(0, Rules.of(1))).isEqualTo(message.fingerprint(0, Rules.of(1)));
         }
         assertThat(CommandCodec.encode(decoded)).isEqualTo(batch);
     }

@@ -31,6 +31,7 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
         Map<String, String> headers = leased.headers();
         Map<String, String> reserved = ReservedHeaders.extractDescriptive(headers);
         reserved.remove(ReservedHeaders.ORIGIN); // the copy is no dead letter, and its deliveries start anew
+        headers.remove(ReservedHeaders.ID_SALT);
         var options = new SendOptions(null, headers, null, null, null);
         for (String header : ReservedHeaders.OPTIONS) {
             String value = leased.message().headers().get(header);
