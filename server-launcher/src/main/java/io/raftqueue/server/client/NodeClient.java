@@ -145,6 +145,11 @@ public final class NodeClient {
             return json().path("type").asText("").endsWith(":use-https");
         }
 
+        /** Whether the node does not know this query parameter, because it is older. */
+        public boolean rejectsParameter(String name) {
+            return status() == 400 && detail().startsWith("parameter \"" + name + "\" is not known");
+        }
+
         /**
          * Returns the problem type, such as {@code queue-full}, or null if this is not an error from a RaftQueue node.
          */

@@ -22,6 +22,11 @@ final class ResponseErrors {
             boolean temporary = response.isRetryable() || response.isOutcomeUnknown();
             return temporary ? CommandFailure.temporary(line) : CommandFailure.runtime(line);
         }
+        if (response.rejectsParameter("moved")) {
+            return CommandFailure.runtime(
+                    server
+                            + " does not support --moved: it requires release 0.4.0 or later; upgrade the node, or set --server to an upgraded one");
+        }
         return switch (response.status()) {
             case 401, 403 -> CommandFailure.runtime(detail + ClientCredentials.REMEDY);
             case 404 -> CommandFailure.notFound(detail);

@@ -107,13 +107,10 @@ public final class MessageCommands {
         }
 
         private String storedType(ClusterClient client) throws InterruptedException {
-            String holder = moved.isSet() ? MovedOption.holder(client, queue, server.output()) : queue;
-            JsonNode message = holder == null
-                    ? null
-                    : client.get(ClusterClient.queue(holder) + "/messages/" + id)
-                            .json();
-            if (message == null
-                    || (!moved.isSet() && !message.path("state").asText().equals("dead"))) {
+            String holder = moved.isSet() ? MovedOption.requireHolder(client, queue) : queue;
+            JsonNode message =
+                    client.get(ClusterClient.queue(holder) + "/messages/" + id).json();
+            if (!moved.isSet() && !message.path("state").asText().equals("dead")) {
                 throw CommandFailure.notFound("there is no dead letter " + id + " in queue " + queue);
             }
             return message.path("contentType").asText();

@@ -26,13 +26,16 @@ public final class MovedOption {
 
     /** Returns the queue's dead-letter queue if that has waiting messages and can be read, otherwise null. */
     public static @Nullable String holder(ClusterClient client, String queue, Output out) throws InterruptedException {
-        ClusterClient.Request request = client.get(ClusterClient.queue(queue) + "/errors?scan=1&" + PARAMETER);
+        ClusterClient.Request request = probe(client, queue);
         NodeClient.Response response = request.execute();
         if (response.status() == 403) {
             out.note("the dead-letter queue of " + queue + " is left out: this token may not browse it");
             return null;
+        } else if (response.rejectsParameter("moved")) {
+            noteOlderNode(client, queue, out);
+            return null;
         } else if (response.status() == 400 || response.status() == 404 || response.status() == 405) {
-            return null; // there is none, or the node is older than this parameter
+            return null; // there is none, or the node is older than dead-letter queues
         } else if (!response.isSuccess()) {
             throw request.toFailure(response);
         }
@@ -40,6 +43,27 @@ public final class MovedOption {
         return page.path("total").asLong() == 0
                 ? null
                 : page.path("deadLetterQueue").asText();
+    }
+
+    /** Returns the queue's dead-letter queue, or throws with the reason why its dead letters cannot be read. */
+    public static String requireHolder(ClusterClient client, String queue) throws InterruptedException {
+        return Scan.successful(probe(client, queue), "0.4.0")
+                .json()
+                .path("deadLetterQueue")
+                .asText();
+    }
+
+    private static ClusterClient.Request probe(ClusterClient client, String queue) {
+        return client.get(ClusterClient.queue(queue) + "/errors?scan=1&" + PARAMETER);
+    }
+
+    private static void noteOlderNode(ClusterClient client, String queue, Output out) throws InterruptedException {
+        JsonNode holder = client.get(ClusterClient.queue(queue)).json().at("/settings/deadLetterQueue");
+        if (holder.isTextual()) {
+            out.note("the dead-letter queue of " + queue
+                    + " is left out, because the node is older than release 0.4.0: \"queue peek " + holder.asText()
+                    + "\" shows it");
+        }
     }
 
     /** Like {@link #holder}, but also null if the token may not change that queue. */

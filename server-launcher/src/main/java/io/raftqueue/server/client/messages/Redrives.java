@@ -7,6 +7,7 @@ import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
+import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 
@@ -37,7 +38,9 @@ record Redrives(ClusterClient client, String queue, Output out) {
 
     /** The request is numbered, so that a retry does not redrive the messages that have failed again. */
     JsonNode start(String query) throws InterruptedException {
-        return execute(client.skipUnresponsive()
+        // An upgrade takes longer than the retries, which would only delay the refusal.
+        ClusterClient sender = areSupported() ? client : client.retryingFor(Duration.ZERO);
+        return execute(sender.skipUnresponsive()
                 .post(path() + "?" + query)
                 .header("Raftqueue-Session", UUID.randomUUID().toString())
                 .header("Raftqueue-Request", "1")
