@@ -6,6 +6,7 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
@@ -16,6 +17,7 @@ import io.raftqueue.internal.replica.offline.StoppedReplica;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.ExportSource;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -130,6 +133,8 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
 
     /** Returns how many messages of the queue could not be read. */
     private static long read(StoppedReplica replica, String queue, long now, long clusterTime, Sink sink) {
+        String idSalt =
+                Objects.requireNonNull(replica.state().stats(queue)).metadata().idSaltText();
         long lost = 0;
         long from = 0;
         while (true) {
@@ -140,7 +145,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
                     lost++;
                 } else {
                     sink.accept(
-                            stored(replica, queue, message, body, now, clusterTime),
+                            stored(replica, queue, message, withIdSalt(body, idSalt), now, clusterTime),
                             message.expires() > 0 && !replica.state().hasOwnTimeToLive(queue, message.id()));
                 }
                 from = message.id() + 1;
@@ -149,6 +154,16 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
                 return lost;
             }
         }
+    }
+
+    /** A moved dead letter may rely on its queue's salt. With another cluster's, it would get the SQS ID of a message there. */
+    private static MessageBody withIdSalt(MessageBody body, String idSalt) {
+        if (Origin.of(body.headers()) == null) {
+            return body;
+        }
+        var headers = new TreeMap<>(body.headers());
+        headers.putIfAbsent(ReservedHeaders.ID_SALT, idSalt);
+        return body.withHeaders(headers);
     }
 
     private static Stored stored(

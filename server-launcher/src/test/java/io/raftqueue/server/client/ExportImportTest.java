@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
@@ -11,6 +12,10 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.server.Main;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,6 +114,41 @@ class ExportImportTest extends ProxiedNodeFixture {
                         .toHours())
                 .containsExactly(9L, 9L, 1L);
         assertThat(stored.get(0).status().message().headers()).isEmpty();
+    }
+
+    /** With the salt of the new cluster, it would get the ID of that cluster's own first message. */
+    @Test
+    void movedDeadLetterKeepsItsSqsMessageId(@TempDir Path directory) throws IOException, InterruptedException {
+        String original;
+        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+            old.configureQueue(name, QueueSettings.DEFAULTS).join();
+            var source = old.queue(name + "-source", PayloadCodec.string());
+            source.configure(settings -> settings.deadLetterQueue(name));
+            source.send("a");
+            source.lease().reject("broken");
+            original = sqsMessageId(old);
+        }
+
+        assertThat(runWithStdin(export(directory), "import").code()).isZero();
+
+        assertThat(sqsMessageId(node)).isEqualTo(original);
+    }
+
+    private String sqsMessageId(RaftNode server) throws IOException, InterruptedException {
+        try (HttpAdapter adapter =
+                HttpAdapter.builder(server).address("localhost:0").start()) {
+            HttpRequest receive = HttpRequest.newBuilder(URI.create("http://" + adapter.address()))
+                    .header("X-Amz-Target", "AmazonSQS.ReceiveMessage")
+                    .POST(HttpRequest.BodyPublishers.ofString("{\"QueueUrl\":\"" + name + "\",\"WaitTimeSeconds\":20}"))
+                    .build();
+            String body = HttpClient.newHttpClient()
+                    .send(receive, HttpResponse.BodyHandlers.ofString())
+                    .body();
+            return new ObjectMapper()
+                    .readTree(body)
+                    .requiredAt("/Messages/0/MessageId")
+                    .asText();
+        }
     }
 
     /** Runs {@code queue export --settings} in its own process, because it writes to the real stdout. */
