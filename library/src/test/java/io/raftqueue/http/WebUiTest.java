@@ -50,6 +50,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The web UI in a real browser, on a cluster of three. */
 @Tag("browser")
@@ -233,12 +235,13 @@ class WebUiTest {
         queue.deadLetters().purge();
     }
 
-    @Test
-    void saveGivesTheStoredBytes() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"application/json", "text/vnd.order+json; charset=utf-8"})
+    void saveGivesTheStoredBytes(String contentType) throws IOException {
         byte[] stored = "{ \"a\" : 1 }\n".getBytes(StandardCharsets.UTF_8);
         long id = NODES.get(0)
                 .queue("saved", PayloadCodec.raw())
-                .send(new EncodedMessage(0, stored, "application/json", Map.of(), Instant.EPOCH, null));
+                .send(new EncodedMessage(0, stored, contentType, Map.of(), Instant.EPOCH, null));
         Page page = open("#/queues/saved/search?id=" + id);
 
         Path file = page.waitForDownload(() -> button(page, "Save").click()).path();

@@ -19,7 +19,8 @@ function content(message) {
     const text = decodeText(message.contentType, sent);
     return text != null ? {kind: 'text', text, line: text, sent} : {kind: 'bytes', text: hex(sent), line: [...sent.slice(0, 32)].map(hexByte).join(' '), sent};
   }
-  const isText = message.contentType.toLowerCase().startsWith('text/');
+  // The node embeds every +json type as JSON, also text/…+json.
+  const isText = /^text\/(?![^;]*\+json\s*(;|$))/i.test(message.contentType);
   const raw = isText ? JSON.parse(message.payload) : message.payload;
   return {
     kind: isText ? 'text' : 'JSON',
