@@ -11,13 +11,10 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.routes.SendJson;
 import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.text.TimeText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * @param message the element of {@code {"messages":[…]}}, the settings, or the plain JSON
  * @param stableFields the fields that are identical in every export
  * @param key the idempotency key as JSON; null for none
- * @param ttlFromQueue whether the TTL was that of its queue, so that a longer one extends it
  * @param error why it is a dead letter, or null
  */
 @SuppressWarnings("ArrayRecordComponent")
@@ -43,7 +39,7 @@ record ImportedLine(
         byte[] message,
         byte[] stableFields,
         @Nullable String key,
-        boolean ttlFromQueue,
+        ExportedTimes times,
         @Nullable String error) {
     enum Kind {
         PLAIN,
@@ -88,7 +84,7 @@ record ImportedLine(
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
         byte[] settings = fields.get("queueSettings");
         if (queue != null && settings != null && fields.size() == 2) {
-            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, false, null);
+            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, ExportedTimes.NONE, null);
         }
         boolean exported = queue != null && state != null;
         if (!payload || !fields.containsKey("id") || !(exported || isListed(fields))) {
@@ -108,22 +104,26 @@ record ImportedLine(
         stableFields.put("id", fields.get("id"));
         stableFields.put("sentAt", fields.getOrDefault("sentAt", new byte[0]));
         Kind kind = Kind.MESSAGE;
+        ExportedTimes times = ExportedTimes.NONE;
         if (exported && "dead".equals(state)) {
             kind = Kind.DEAD_LETTER; // which never expires, whatever its TTL
         } else if (exported) {
-            copyDurations(fields, sent);
-            kind = Duration.ZERO.equals(time(fields.get("ttl"))) ? Kind.EXPIRED : kind;
+            times = new ExportedTimes(
+                    value(fields.get("delay")),
+                    value(fields.get("delayedUntil")),
+                    value(fields.get("ttl")),
+                    value(fields.get("ttlFrom")));
+            kind = times.isExpired() ? Kind.EXPIRED : kind;
         }
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
-        boolean ttlFromQueue = sent.containsKey("ttl") && "queue".equals(text(fields.get("ttlFrom")));
-        String error = kind == Kind.DEAD_LETTER ? text(fields.get("error")) : null;
-        return new ImportedLine(
-                exported ? queue : null, kind, object(sent), object(stableFields), json, ttlFromQueue, error);
+        String error = kind == Kind.DEAD_LETTER ? value(fields.get("error")) : null;
+        return new ImportedLine(exported ? queue : null, kind, object(sent), object(stableFields), json, times, error);
     }
 
     static ImportedLine plain(byte[] line) {
-        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null, false, null);
+        return new ImportedLine(
+                null, Kind.PLAIN, line, object(Map.of("payload", line)), null, ExportedTimes.NONE, null);
     }
 
     /** Whether the fields are those of a message as the HTTP API and the commands show it. */
@@ -148,59 +148,23 @@ record ImportedLine(
         SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
         var outgoing = new Outgoing(parsed.message(), parsed.options());
         if (error != null) {
-            return outgoing.withErrorIfItFits(error);
+            // Encoding replaces unpaired surrogates, for which the message would be refused.
+            return outgoing.withErrorIfItFits(
+                    new String(error.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
         }
-        return ttlFromQueue ? outgoing.withTtlFromQueue() : outgoing;
+        return times.applyTo(outgoing, Instant.now());
     }
 
     ImportedLine withoutKey() throws IOException {
         Map<String, byte[]> bare = fields(message);
         bare.remove("key");
-        return new ImportedLine(queue, kind, object(bare), stableFields, null, ttlFromQueue, error);
+        return new ImportedLine(queue, kind, object(bare), stableFields, null, times, error);
     }
 
-    /**
-     * Copies the TTL and delay. Nodes reject a delay on a grouped message, where it is a retry backoff, and a delay
-     * that exceeds the TTL.
-     */
-    private static void copyDurations(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
-        Instant now = Instant.now();
-        Duration delay = remainingDelay(fields, now);
-        Duration ttl = time(fields.get("ttl"));
-        if (ttl != null) {
-            sent.put("ttl", quoted(Math.max(1, ttl.toMillis()) + "ms"));
-        }
-        if (delay != null
-                && !delay.isZero()
-                && !fields.containsKey("group")
-                && (ttl == null || ttl.compareTo(delay) > 0)) {
-            // The line may wait in its batch until the input ends.
-            sent.put("at", quoted(now.plus(delay).toString()));
-        }
-    }
-
-    /** Returns the exported delay, less the time that has passed since the export; null if there is none. */
-    private static @Nullable Duration remainingDelay(Map<String, byte[]> fields, Instant now) throws IOException {
-        Duration delay = time(fields.get("delay"));
-        String until = text(fields.get("delayedUntil"));
-        if (delay == null || until == null) {
-            return delay;
-        }
-        try {
-            Duration remaining = Duration.between(now, Instant.parse(until));
-            return remaining.isNegative() ? Duration.ZERO : remaining.compareTo(delay) < 0 ? remaining : delay;
-        } catch (DateTimeParseException e) {
-            throw new JsonParseException(null, "delayedUntil is not a time such as 2030-01-31T12:00:00Z", e);
-        }
-    }
-
-    private static byte[] quoted(String ascii) {
-        return ("\"" + ascii + "\"").getBytes(StandardCharsets.US_ASCII);
-    }
-
-    private static @Nullable Duration time(byte @Nullable [] json) throws IOException {
-        String text = text(json);
-        return text == null ? null : TimeText.parse(text);
+    /** Returns the text of a string or the JSON of another value; null if it is missing, null or empty. */
+    private static @Nullable String value(byte @Nullable [] json) throws IOException {
+        String raw = json == null ? "null" : new String(json, StandardCharsets.UTF_8);
+        return raw.equals("null") || raw.equals("\"\"") ? null : raw.startsWith("\"") ? text(json) : raw;
     }
 
     private static @Nullable String text(byte @Nullable [] json) throws IOException {

@@ -2,6 +2,7 @@ package io.raftqueue.server.client.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.SendOptions;
 import java.io.IOException;
@@ -9,17 +10,59 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ImportedLineTest {
     /** A line may wait in its batch until the input ends, which would postpone a relative delay. */
     @Test
     void aDelayedMessageIsSentWithItsDueTime() throws IOException {
         Instant due = Instant.now().plus(Duration.ofHours(1)).truncatedTo(ChronoUnit.MILLIS);
-        String line = """
-                {"queue":"q","state":"delayed","id":"1","payload":1,"delay":"10h","delayedUntil":"%s"}""".formatted(due);
 
-        Outgoing message = ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing();
+        Outgoing message = parse("delayed", "\"delay\":\"10h\",\"delayedUntil\":\"" + due + '"');
 
         assertThat(message.options()).isEqualTo(SendOptions.none().at(due));
+    }
+
+    @Test
+    void aDueTimeNeedsNoDelay() throws IOException {
+        Instant due = Instant.now().plus(Duration.ofHours(1));
+
+        assertThat(parse("delayed", "\"delayedUntil\":\"" + due + '"').options().at())
+                .isEqualTo(due);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "delay, \"1h30m\"",
+        "delay, 3600",
+        "delay, \"367d\"",
+        "delay, \"999999999d\"",
+        "ttl, \"1.5h\"",
+        "delayedUntil, 1811808000000",
+        "delayedUntil, \"tomorrow\"",
+        "delayedUntil, \"9999-01-01T00:00:00Z\""
+    })
+    void anUnusableTimeIsRefusedByItsName(String field, String json) {
+        assertThatThrownBy(() -> parse("delayed", '"' + field + "\":" + json)).hasMessageStartingWith(field + " is ");
+    }
+
+    @Test
+    void nullAndZeroMeanNoDelay() throws IOException {
+        assertThat(parse("ready", "\"delay\":0,\"delayedUntil\":null,\"ttl\":null")
+                        .options())
+                .isEqualTo(SendOptions.none());
+    }
+
+    /** A script that shortens errors may cut a surrogate pair, which no header can hold. */
+    @Test
+    void aBrokenCharacterInAnErrorIsReplaced() throws IOException {
+        assertThat(parse("dead", "\"error\":\"no \\ud83d\"").message().headers())
+                .containsEntry(":error", "no ?");
+    }
+
+    private static Outgoing parse(String state, String fields) throws IOException {
+        String line = "{\"queue\":\"q\",\"state\":\"%s\",\"id\":\"1\",\"payload\":1,%s}".formatted(state, fields);
+        return ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing();
     }
 }
