@@ -30,6 +30,7 @@ public interface DeadLetters<T> {
      *
      * @return an empty list if there is no dead-letter queue
      * @throws IllegalArgumentException if the limit is negative
+     * @throws CodecException if none of them can be decoded; otherwise undecodable ones are logged and left out
      * @since 0.4.0
      */
     default List<MessageStatus<T>> browseMoved(int limit) {

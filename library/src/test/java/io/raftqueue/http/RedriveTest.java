@@ -130,4 +130,20 @@ class RedriveTest {
         awaitLatest(RedriveStatus.State.COMPLETED);
         assertThat(orders.browse(9)).extracting(Message::payload).containsExactly("b");
     }
+
+    @Test
+    void anUndecodableMovedDeadLetterSaysWhoseIdItHasAndHidesNoOthers() {
+        orders.configure(settings -> settings.deadLetterQueue(parked.name()));
+        RaftQueue<byte[]> bytes = node.queue(orders.name(), PayloadCodec.bytes());
+        bytes.send(new byte[] {(byte) 0xff});
+        bytes.leaseAsync(WAIT).join().reject("no");
+        fail("a", SendOptions.none());
+        await().atMost(WAIT).until(() -> parked.size() == 2);
+
+        assertThat(orders.deadLetters().browseMoved(2))
+                .map(dead -> dead.message().payload())
+                .containsExactly("a");
+        assertThatThrownBy(() -> orders.deadLetters().browseMoved(1))
+                .hasMessageContaining("that is its id in queue " + parked.name());
+    }
 }

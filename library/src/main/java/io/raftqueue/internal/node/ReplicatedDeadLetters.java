@@ -72,7 +72,8 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     }
 
     private MessageStatus<T> decoded(MessageStatus<EncodedMessage> dead, String holder) {
-        Message<T> message = queue.decoded(dead.message().payload(), "it is still in queue " + holder + ", and");
+        Message<T> message = queue.decoded(
+                dead.message().payload(), "that is its id in queue " + holder + ", where it still is, and it");
         return new MessageStatus<>(message, dead.state(), dead.deliveryCount(), null, null, dead.error());
     }
 

@@ -232,7 +232,6 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private static void authorizeChange(Client client, @Nullable String queue, String method, List<String> arguments) {
-
         if (queue == null) {
             if (!client.mayEverywhere(ClientRole.ADMIN)) {
                 throw missingRole(client, method, "admin");
