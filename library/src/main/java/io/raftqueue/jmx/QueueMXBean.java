@@ -31,8 +31,8 @@ public interface QueueMXBean {
     long getDead();
 
     /**
-     * Returns the number of this queue's dead letters in its dead-letter queue. While messages leave that queue, and it has
-     * others too, this is an upper bound.
+     * Returns the number of this queue's dead letters in its dead-letter queue. A move counts at once. Other changes, such
+     * as a removal or an import, count once the node has read that queue again, in the background.
      *
      * @since 0.4.0
      */

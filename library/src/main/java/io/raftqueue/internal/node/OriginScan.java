@@ -1,12 +1,10 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.MessageState;
-import io.raftqueue.QueueStats;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.spi.OriginCounts;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -34,29 +32,30 @@ final class OriginScan {
     private final ReplicatedNode node;
     final String queue;
     private final Set<String> sources = ConcurrentHashMap.newKeySet();
+
+    /** Of the last complete scan. */
     private volatile OriginCounts counts = OriginCounts.NONE;
 
-    /** As of the previous call. */
-    private Removals seen;
+    /** Of the messages that the running scan has read. Imported ones would otherwise be missed until it ends. */
+    private volatile OriginCounts partial = OriginCounts.NONE;
 
     /** When the first message was read; null before that. */
     private @Nullable Removals scanned;
 
     private final Map<String, Long> bySource = new HashMap<>();
-    private Map<String, Long> departedBefore = Map.of();
+    private Map<Long, Long> departedBefore = Map.of();
     private long sent;
     private long nextId;
     private long endId;
 
-    OriginScan(ReplicatedNode node, ReplicatedQueueStats stats) {
+    OriginScan(ReplicatedNode node, String queue) {
         this.node = node;
-        this.queue = stats.name();
-        this.seen = Removals.of(stats);
+        this.queue = queue;
     }
 
-    OriginCounts countsFor(String source) {
-        sources.add(source);
-        return counts;
+    long estimate(ReplicatedQueueStats source, ReplicatedQueueStats holder) {
+        sources.add(source.name());
+        return Math.max(partial.estimate(source, holder), counts.estimate(source, holder));
     }
 
     /** Reads messages until the counts are current or the time is up. */
@@ -73,9 +72,10 @@ final class OriginScan {
             nextId = Math.min(endId, id + 1);
             return nextId < endId && hasTime.getAsBoolean();
         });
+        partial = new OriginCounts(sent, Map.copyOf(bySource), departedBefore);
         if (exhausted || nextId == endId) {
             nextId = endId;
-            counts = new OriginCounts(sent, Map.copyOf(bySource), departedBefore);
+            counts = partial;
         }
     }
 
@@ -86,17 +86,15 @@ final class OriginScan {
         }
     }
 
-    /** Returns false if nothing has changed, or messages are still leaving: the result would be outdated at once. */
+    /** Returns false if nothing has changed. */
     private boolean begin() {
-        Map<String, Long> departed = readSources(); // first, so that a concurrent move is not missed
+        Map<Long, Long> departed = readSources(); // first, so that a concurrent move is not missed
         ReplicatedQueueStats stats = node.backend.queueStats(queue);
         if (stats == null) {
             return false;
         }
-        Removals before = seen;
-        seen = Removals.of(stats);
-        if (!seen.equals(before)
-                || (seen.equals(scanned) && stats.nextId() == endId && departed.equals(departedBefore))) {
+        Removals seen = Removals.of(stats);
+        if (seen.equals(scanned) && stats.nextId() == endId && departed.equals(departedBefore)) {
             return false;
         }
         if (!seen.equals(scanned)) {
@@ -110,14 +108,14 @@ final class OriginScan {
         return true;
     }
 
-    private Map<String, Long> readSources() {
-        Map<String, Long> departed = new HashMap<>();
+    private Map<Long, Long> readSources() {
+        Map<Long, Long> departed = new HashMap<>();
         for (String source : sources) {
-            QueueStats stats = node.queueStats(source);
+            ReplicatedQueueStats stats = node.backend.queueStats(source);
             if (stats == null) {
                 sources.remove(source);
             } else {
-                departed.put(source, OriginCounts.departed(stats));
+                departed.put(stats.uid(), OriginCounts.departed(stats));
             }
         }
         return departed;

@@ -4,7 +4,6 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.OriginCounts;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -40,17 +39,18 @@ final class OriginScans {
         this.node = node;
     }
 
-    OriginCounts counts(MovedDeadLetters moved) {
+    long count(MovedDeadLetters moved) {
+        ReplicatedQueueStats source = node.backend.queueStats(moved.source());
         ReplicatedQueueStats holder = node.backend.queueStats(moved.holder());
-        if (holder == null) {
-            return OriginCounts.NONE;
+        if (source == null || holder == null) {
+            return 0;
         }
         if (!scheduled.getAndSet(true)) {
             var unused = node.threads.timer.scheduleWithFixedDelay(
                     DaemonThreads.repeatable(this::tick), INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
-        return scans.computeIfAbsent(holder.uid(), uid -> new OriginScan(node, holder))
-                .countsFor(moved.source());
+        return scans.computeIfAbsent(holder.uid(), uid -> new OriginScan(node, holder.name()))
+                .estimate(source, holder);
     }
 
     private void tick() {

@@ -62,7 +62,6 @@ import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.spi.OriginCounts;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
@@ -403,8 +402,8 @@ public final class ReplicatedNode
     }
 
     @Override
-    public OriginCounts originCounts(MovedDeadLetters moved) {
-        return member == null ? OriginCounts.NONE : originScans.counts(moved);
+    public long countMoved(MovedDeadLetters moved) {
+        return member == null ? -1 : originScans.count(moved);
     }
 
     @Override

@@ -28,13 +28,23 @@ public record MovedDeadLetters(String source, String holder) {
         return source == null || holder == null ? null : new MovedDeadLetters(source.name(), holder);
     }
 
-    /** Returns their number for a queue, as {@link OriginCounts#estimate} describes. Never blocks. */
+    /**
+     * Returns their number for a queue. A move counts at once, and other changes once the node has read the dead-letter queue
+     * again. Never blocks.
+     */
     public static long count(QueueStats source, RaftNode node) {
         MovedDeadLetters moved = of(source);
-        QueueStats holder = moved == null ? null : node.queueStats(moved.holder);
-        return moved == null || holder == null || holder.depth() + holder.delayed() == 0
+        if (moved == null) {
+            return 0;
+        }
+        long counted = NodeInternals.of(node).countMoved(moved);
+        if (counted >= 0) {
+            return counted;
+        }
+        QueueStats holder = node.queueStats(moved.holder);
+        return holder == null
                 ? 0
-                : NodeInternals.of(node).originCounts(moved).estimate(source, holder);
+                : Math.min(holder.depth() + holder.delayed(), Math.max(0, source.setAside() - source.dead()));
     }
 
     /** Returns a message of the dead-letter queue as a dead letter of the source, or null if it is none. */

@@ -37,9 +37,9 @@ public interface NodeInternals {
         return false;
     }
 
-    /** Returns the latest counts of their dead-letter queue, and keeps them current from now on. Never blocks. */
-    default OriginCounts originCounts(MovedDeadLetters moved) {
-        return OriginCounts.NONE;
+    /** Returns their number, and keeps it current in the background from now on; -1 if the node cannot. Never blocks. */
+    default long countMoved(MovedDeadLetters moved) {
+        return -1;
     }
 
     /** Returns the node's certificates, or null if it does not use TLS. */

@@ -5,8 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.TestNodes;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -26,7 +28,7 @@ class OriginScanTest {
     OriginScanTest() {
         parked.configure(settings -> settings);
         List.of("a", "a", "b", "b").forEach(this::fail);
-        scan = new OriginScan(node, node.backend.queueStats("parked"));
+        scan = new OriginScan(node, "parked");
     }
 
     private void fail(String source) {
@@ -40,7 +42,7 @@ class OriginScanTest {
 
     private List<Long> counts() {
         return Stream.of("a", "b")
-                .map(source -> scan.countsFor(source).estimate(node.queueStats(source), node.queueStats("parked")))
+                .map(source -> scan.estimate(node.backend.queueStats(source), node.backend.queueStats("parked")))
                 .toList();
     }
 
@@ -52,17 +54,13 @@ class OriginScanTest {
     }
 
     @Test
-    void removalsAreCountedOnceTheyHaveStopped() {
+    void removalsAreCountedWhileTheyContinue() {
         advance(4);
         for (long id = 1; id <= 2; id++) {
             parked.delete(id);
             scan.advance(() -> true);
-            assertThat(counts()).containsExactly(2L, 2L);
+            assertThat(counts()).containsExactly(2 - id, 2L);
         }
-
-        advance(2);
-
-        assertThat(counts()).containsExactly(0L, 2L);
     }
 
     @Test
@@ -71,12 +69,11 @@ class OriginScanTest {
         assertThat(counts()).containsExactly(2L, 2L);
         advance(2);
         fail("b"); // during the scan
-        advance(2);
+        advance(1);
         assertThat(counts()).containsExactly(1L, 3L);
 
         advance(1);
 
-        assertThat(scan.countsFor("b").bySource()).isEqualTo(Map.of("a", 1L, "b", 3L));
         assertThat(counts()).containsExactly(1L, 3L);
     }
 
@@ -88,5 +85,33 @@ class OriginScanTest {
         leased.release();
 
         assertThat(counts()).containsExactly(2L, 2L);
+    }
+
+    @Test
+    void anArrivalFromARecreatedSourceCountsAtOnce() {
+        assertThat(counts()).containsExactly(2L, 2L);
+        advance(4);
+        node.deleteQueue("a");
+
+        fail("a");
+
+        assertThat(counts()).containsExactly(3L, 2L);
+    }
+
+    @Test
+    void importedMessagesCountAsSoonAsTheyAreRead() {
+        assertThat(counts()).containsExactly(2L, 2L);
+        advance(4);
+        List.of("a", "b").forEach(this::importFrom);
+
+        advance(1);
+
+        assertThat(counts()).containsExactly(3L, 2L);
+    }
+
+    private void importFrom(String source) {
+        Map<String, String> headers = Map.of(":origin", source + " 1 1 " + source);
+        node.queue("parked", PayloadCodec.raw())
+                .send(new EncodedMessage(0, new byte[1], "text/plain", headers, Instant.EPOCH, null));
     }
 }
