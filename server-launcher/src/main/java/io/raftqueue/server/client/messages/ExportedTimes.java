@@ -1,12 +1,12 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.http.json.Timestamps;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,9 +53,9 @@ record ExportedTimes(
         }
         Duration remaining;
         try {
-            remaining = Duration.between(now, Instant.parse(delayedUntil));
-        } catch (DateTimeParseException e) {
-            throw new IOException("delayedUntil is not a time such as 2030-01-31T12:00:00Z", e);
+            remaining = Duration.between(now, Timestamps.parse("delayedUntil", delayedUntil));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
         }
         if (exported != null && exported.compareTo(remaining) < 0) {
             return exported;

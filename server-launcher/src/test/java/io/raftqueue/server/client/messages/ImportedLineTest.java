@@ -32,6 +32,13 @@ class ImportedLineTest {
                 .isEqualTo(due);
     }
 
+    @Test
+    void aDueTimeMayHaveASpaceAfterItsDate() throws IOException {
+        assertThat(parse("delayed", "\"delay\":\"1h\",\"delayedUntil\":\"2020-01-31 12:00:00Z\"")
+                        .options())
+                .isEqualTo(SendOptions.none());
+    }
+
     @ParameterizedTest
     @CsvSource({
         "delay, \"1h30m\"",
