@@ -102,7 +102,9 @@ public final class HostApplication {
     }
 
     private static Worker subscribe(RaftQueue<String> queue) {
-        queue.configure(settings -> settings.lease(Duration.ofSeconds(2)).maxDeliveries(0));
+        // The first command of a JVM loads many classes.
+        queue.withTimeout(Duration.ofMinutes(1))
+                .configure(settings -> settings.lease(Duration.ofSeconds(2)).maxDeliveries(0));
         current = queue;
         return queue.subscribe(4, delivery -> mark(Integer.parseInt(delivery.payload()), HANDLED));
     }
