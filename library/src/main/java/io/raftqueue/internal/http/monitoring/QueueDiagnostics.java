@@ -10,6 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
@@ -232,6 +233,7 @@ public final class QueueDiagnostics {
     }
 
     private void onChanged(QueueStats queue, long now) {
+        var unusedCount = MovedDeadLetters.count(queue, node); // starts the background count before an operator asks
         if (queue.blocked() == 0 && queue.failed() == 0) {
             forget(queue.name());
             return;
