@@ -186,6 +186,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
         var named = SendOptions.none().name("n");
         String fifo = name + ".fifo";
         Map<String, QueueDefinition> definitions = new TreeMap<>();
+        String idSalt;
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
             RaftQueue<String> source = old.queue(name, PayloadCodec.string());
             for (String payload : List.of("dead", "also dead")) {
@@ -212,6 +213,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
                                     .maxMessageBytes(1))
                     .join();
             raw.readBarrier().join();
+            idSalt = raw.stats(name).metadata().idSaltText();
             raw.allStats().forEach(stats -> definitions.put(stats.name(), QueueDefinition.of(stats)));
         }
 
@@ -219,7 +221,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
 
         assertThat(imported.code()).as(imported.err()).isZero();
         var headers = new TreeMap<>(reserved);
-        headers.putAll(Map.of(":name", "n", ":priority", "5"));
+        headers.putAll(Map.of(":name", "n", ":priority", "5", "aws.sqs.idSalt", idSalt));
         assertThat(describe(name)).containsExactlyInAnyOrder("leased {}", "waiting " + headers);
         assertThat(describe(name + ".dead")).hasSize(2);
         assertThat(queue.leaseAsync(Duration.ofSeconds(30)).join().payload()).isEqualTo("waiting");

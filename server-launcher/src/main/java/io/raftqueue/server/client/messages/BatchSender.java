@@ -23,7 +23,7 @@ final class BatchSender implements AutoCloseable {
     private static final long INITIAL_BACKOFF_MILLIS = 50;
     private static final long MAX_BACKOFF_MILLIS = 1_000;
     private static final List<UnaryOperator<Outgoing>> OLDER_FORMS =
-            List.of(Outgoing::withoutImportedError, Outgoing::compacted);
+            List.of(Outgoing::withoutAddedHeaders, Outgoing::compacted);
 
     private final ClusterClient cluster;
     private final Duration timeout;
@@ -64,7 +64,7 @@ final class BatchSender implements AutoCloseable {
     }
 
     /**
-     * Releases before 0.4.0 imported dead letters without their errors, and those before 0.3.0 also stored JSON without its
+     * Releases before 0.4.0 added no headers to imported messages, and those before 0.3.0 also stored JSON without its
      * white space. Repeating one of their keyed sends must succeed.
      */
     private List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException {

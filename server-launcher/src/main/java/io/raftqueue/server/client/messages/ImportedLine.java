@@ -10,6 +10,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.routes.SendJson;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -146,13 +147,19 @@ record ImportedLine(
             return Outgoing.of(message, Response.JSON, SendOptions.none());
         }
         SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
-        var outgoing = new Outgoing(parsed.message(), parsed.options());
+        Outgoing outgoing = times.applyTo(new Outgoing(parsed.message(), parsed.options()), Instant.now());
+        if (queue != null
+                && parsed.message().headers().containsKey(ReservedHeaders.ORIGIN)
+                && !parsed.options().headers().containsKey(ReservedHeaders.ID_SALT)) {
+            // Queues had no salt before 0.4.0. With the target's, it would get the SQS ID of another message.
+            outgoing = outgoing.withAddedHeader(ReservedHeaders.ID_SALT, QueueMetadata.NONE.idSaltText());
+        }
         if (error != null) {
             // Encoding replaces unpaired surrogates, for which the message would be refused.
-            return outgoing.withErrorIfItFits(
-                    new String(error.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
+            outgoing = outgoing.withAddedHeader(
+                    ReservedHeaders.ERROR, new String(error.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
         }
-        return times.applyTo(outgoing, Instant.now());
+        return outgoing;
     }
 
     ImportedLine withoutKey() throws IOException {

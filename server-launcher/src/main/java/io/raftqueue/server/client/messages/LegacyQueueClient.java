@@ -99,7 +99,7 @@ final class LegacyQueueClient implements QueueClient {
 
     private ClusterClient.Request batchRequest(String queue, List<Outgoing> batch) {
         var messages = new StringJoiner(",", "{\"messages\":[", "]}");
-        batch.forEach(item -> messages.add("{" + fields(item.withoutImportedError()) + "}"));
+        batch.forEach(item -> messages.add("{" + fields(item.withoutAddedHeaders()) + "}"));
         return retrying.post(ClusterClient.queue(queue) + "/messages:batch")
                 .header("Content-Type", Response.JSON)
                 .body(messages.toString());

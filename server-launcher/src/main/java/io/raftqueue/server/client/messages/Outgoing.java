@@ -11,11 +11,23 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** A message to send. */
-public record Outgoing(EncodedMessage message, SendOptions options) {
+/**
+ * A message to send.
+ *
+ * @param original the message without the headers that an import has added; null if there are none
+ */
+public record Outgoing(
+        EncodedMessage message,
+        SendOptions options,
+        @Nullable EncodedMessage original) {
     /** More than the group, priority and name take as headers. */
     private static final int MAX_OPTION_HEADERS_LENGTH = 1_024;
+
+    public Outgoing(EncodedMessage message, SendOptions options) {
+        this(message, options, null);
+    }
 
     static Outgoing of(byte[] body, String contentType, SendOptions options) {
         return of(body, contentType, Map.of(), options);
@@ -62,26 +74,25 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
                         options.priority(),
                         null,
                         false,
-                        options.at()));
+                        options.at()),
+                original);
     }
 
     Outgoing withTtlFromQueue() {
         return withReserved(ReservedHeaders.TTL_FROM_QUEUE, "");
     }
 
-    /** A message must not be refused for a header that its sender did not set. */
-    Outgoing withErrorIfItFits(String error) {
-        Outgoing described = withReserved(ReservedHeaders.ERROR, error);
-        long metadata = described.size() - message.payload().length + MAX_OPTION_HEADERS_LENGTH;
-        return metadata > MessageBody.MAX_METADATA_LENGTH ? this : described;
+    /** Adds the header if it fits: a message must not be refused for one that its sender did not set. */
+    Outgoing withAddedHeader(String header, String value) {
+        Outgoing added = withReserved(header, value);
+        long metadata = added.size() - message.payload().length + MAX_OPTION_HEADERS_LENGTH;
+        return metadata > MessageBody.MAX_METADATA_LENGTH
+                ? this
+                : new Outgoing(added.message, options, withoutAddedHeaders().message);
     }
 
-    /** Undoes {@link #withErrorIfItFits}. Returns this instance if there is nothing to undo. */
-    Outgoing withoutImportedError() {
-        var reserved = new HashMap<>(message.headers());
-        return reserved.containsKey(ReservedHeaders.ORIGIN) || reserved.remove(ReservedHeaders.ERROR) == null
-                ? this
-                : of(message.payload(), message.contentType(), reserved, options);
+    Outgoing withoutAddedHeaders() {
+        return original == null ? this : new Outgoing(original, options);
     }
 
     private Outgoing withReserved(String header, String value) {
@@ -95,7 +106,7 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
     }
 
     Outgoing withKey(String key) {
-        return new Outgoing(message, options.key(key));
+        return new Outgoing(message, options.key(key), original);
     }
 
     /** Returns this message without the white space of its JSON, or this instance if there is none. */

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,5 +72,20 @@ class ImportedLineTest {
     private static Outgoing parse(String state, String fields) throws IOException {
         String line = "{\"queue\":\"q\",\"state\":\"%s\",\"id\":\"1\",\"payload\":1,%s}".formatted(state, fields);
         return ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing();
+    }
+
+    /** Its queue had no salt. With that of the new cluster, it would get the SQS ID of another message. */
+    @Test
+    void aMovedDeadLetterFromAnEarlierReleaseGetsHeadersThatCanBeTakenBack() throws IOException {
+        String line = """
+                {"queue":"q","state":"dead","id":"1","payload":1,"error":"new","headers":{":origin":"a 7 1 a",":error":"old"}}""";
+
+        Outgoing message = ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing().withKey("k");
+
+        assertThat(message.message().headers())
+                .containsEntry("aws.sqs.idSalt", "0")
+                .containsEntry(":error", "new");
+        assertThat(message.withoutAddedHeaders().message().headers())
+                .isEqualTo(Map.of(":origin", "a 7 1 a", ":error", "old"));
     }
 }
