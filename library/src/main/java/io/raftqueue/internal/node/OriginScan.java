@@ -110,7 +110,7 @@ final class OriginScan {
 
     private Map<Long, Long> readSources() {
         Map<Long, Long> departed = new HashMap<>();
-        for (String source : sources) {
+        for (String source : Set.copyOf(sources)) {
             ReplicatedQueueStats stats = node.backend.queueStats(source);
             if (stats == null) {
                 sources.remove(source);
