@@ -8,7 +8,6 @@ import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +77,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
                 && queue.tracked.count(StoredState.FAILED) + queue.tracked.count(StoredState.REJECTED) > 0;
     }
 
-    /** Returns up to {@code limit} dead letters of the queue that a command would move now, or null if there is none. */
+    /** Returns up to {@code limit} dead letters of the queue that a command would move now, or null if this search finds none. */
     static @Nullable Candidates candidates(QueueData source, Queues queues, long appliedIndex, int limit) {
         QueueData target = targetOf(source, queues);
         if (target == null || !target.hasCapacityFor(1, 0)) {
@@ -87,15 +86,14 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         List<StoredMessage> messages = new ArrayList<>();
         long bytes = 0;
         long tags = MessageTable.tag(StoredState.FAILED) | MessageTable.tag(StoredState.REJECTED);
-        long maxBytes = target.setting(Setting.MAX_BYTES);
         int skipped = 0;
-        var heldGroups = new TreeSet<Long>();
-        for (TrackedMessage message : source.tracked.from(tags, 0)) {
-            boolean neverFits = maxBytes > 0 && message.bytes > maxBytes;
-            if (neverFits
-                    || source.redrives.awaits(message)
-                    || (message.group != 0 && heldGroups.contains(message.group))) {
-                heldGroups.add(message.group); // the rest of its group must not overtake it
+        boolean leading = true;
+        HeldDeadLetters held = source.tracked.held();
+        for (TrackedMessage message : source.tracked.from(tags, held.resume(target.setting(Setting.MAX_BYTES)))) {
+            boolean isHeld = held.isHeld(message);
+            leading &= isHeld;
+            if (isHeld || source.redrives.awaits(message)) {
+                held.skip(message, leading);
                 if (skipped++ < MAX_SKIPPED) {
                     continue;
                 }

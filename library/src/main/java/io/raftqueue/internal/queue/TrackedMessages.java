@@ -29,6 +29,9 @@ final class TrackedMessages {
     /** The ids of the dead letters, so that a purge need not read them. */
     private final IdRuns deadIds = new IdRuns();
 
+    /** Null until the leader searches the dead letters, and once none is left. */
+    private @Nullable HeldDeadLetters held;
+
     private MessageTable live;
     private Groups groups = new Groups();
     private NameIndex names;
@@ -50,6 +53,13 @@ final class TrackedMessages {
 
     NameIndex names() {
         return names;
+    }
+
+    HeldDeadLetters held() {
+        if (held == null) {
+            held = new HeldDeadLetters();
+        }
+        return held;
     }
 
     int count(StoredState state) {
@@ -272,6 +282,11 @@ final class TrackedMessages {
             deadIds.add(id, 1);
         } else if (wasDead != null && isDead == null) {
             deadIds.remove(id);
+        }
+        if (dead.size() == 0) {
+            held = null;
+        } else if (held != null && (wasDead != null || isDead != null)) {
+            held.onChanged(id);
         }
     }
 

@@ -190,6 +190,63 @@ class LargeBacklogTest {
     }
 
     @Test
+    void otherDeadLettersPassALongGroupThatCannotMove() {
+        holdBackGroup();
+
+        assertThat(findMovable()).containsExactly(COUNT + 3L);
+        assertThat(allocatedBy(() -> state.findMovableDeadLetters("", 2)))
+                .as("the group is not read again")
+                .isLessThan(COUNT);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"earlier failure, 1", "higher limit, 2", "deletion, 3"})
+    void aSearchForDeadLettersToMoveNoticesChangesBehindIt(String change, long firstId) {
+        Result.Leased earlier = holdBackGroup();
+        assertThat(findMovable()).hasSize(1);
+
+        switch (change) {
+            case "earlier failure" -> reject(earlier);
+            case "higher limit" -> apply(new Command.Configure("dead", Map.of(Setting.MAX_BYTES, 2_000L)));
+            default -> apply(new DeliveryCommand.Delete("big", 2));
+        }
+
+        assertThat(findMovable()).startsWith(firstId);
+    }
+
+    /** Message 1 stays leased. Dead letter 2 is too large to move, and all others but the last are of its group. */
+    private Result.Leased holdBackGroup() {
+        apply(new Command.Configure("dead", Map.of(Setting.MAX_BYTES, 1_000L)));
+        apply(new Command.Configure(
+                "big",
+                Map.of(),
+                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(new Command.Send("big", PLAIN));
+        Result.Leased earlier = lease("big", 1);
+        var large = new MessageBody(new byte[1_001], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
+        send("big", COUNT + 2, i -> i == 0 ? new OutgoingMessage(large, -1, -1) : grouped(i <= COUNT ? "g" : "other"));
+        for (int i = 0; i < COUNT + 2; i++) {
+            reject(lease("big", 1));
+        }
+        return earlier;
+    }
+
+    private void reject(Result.Leased leased) {
+        apply(new DeliveryCommand.Nack("big", leased.queueUid(), deliveries(leased), NackType.REJECT, 0, PLAIN));
+    }
+
+    /** Searches several times, as the leader does, because one search reads only a part of a long backlog. */
+    private List<Long> findMovable() {
+        for (int i = 0; i < 3; i++) {
+            MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", 2);
+            if (found != null) {
+                return found.messages().stream().map(StoredMessage::id).toList();
+            }
+        }
+        return List.of();
+    }
+
+    @Test
     void tenThousandQueuesFitFromLevel8On() {
         level = CommandCodec.LEVEL_7;
         IntStream.range(0, QueueState.DEFAULT_MAX_QUEUES).forEach(i -> apply(new Command.Send("q" + i, PLAIN)));
