@@ -20,6 +20,9 @@ public final class MessageBody {
     /** The limit for the {@link #metadataLength} of a new message. */
     public static final int MAX_METADATA_LENGTH = 64 << 10;
 
+    /** More than RaftQueue itself ever puts in the {@link ReservedHeaders#HISTORY} headers. */
+    private static final int MAX_HISTORY_LENGTH = 2 << 10;
+
     private final byte[] bytes;
     private final int offset;
     private final int size;
@@ -98,6 +101,20 @@ public final class MessageBody {
             length += header.getKey().length() + header.getValue().length();
         }
         return length;
+    }
+
+    /** Leaves out the history of a dead letter, whose copy must not be refused for headers that its sender did not set. */
+    public boolean exceedsMetadataLimit() {
+        long excess = metadataLength() - MAX_METADATA_LENGTH;
+        return excess > 0 && excess > Math.min(historyLength(), MAX_HISTORY_LENGTH);
+    }
+
+    private long historyLength() {
+        return headers.entrySet().stream()
+                .filter(header -> ReservedHeaders.HISTORY.contains(header.getKey()))
+                .mapToLong(header ->
+                        (long) header.getKey().length() + header.getValue().length())
+                .sum();
     }
 
     /** Returns the wall clock time of the member that accepted the send. It is informational only. */

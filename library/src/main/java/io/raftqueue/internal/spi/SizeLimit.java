@@ -15,6 +15,6 @@ public enum SizeLimit {
         if (message.size() > maxMessageBytes) {
             return PAYLOAD;
         }
-        return message.metadataLength() > MessageBody.MAX_METADATA_LENGTH ? METADATA : null;
+        return message.exceedsMetadataLimit() ? METADATA : null;
     }
 }

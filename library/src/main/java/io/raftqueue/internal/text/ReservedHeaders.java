@@ -50,6 +50,9 @@ public final class ReservedHeaders {
     /** The salt of the SQS {@code MessageId} in the queue of {@link #ORIGIN}, if the message's queue has another. */
     public static final String ID_SALT = "aws.sqs.idSalt";
 
+    /** What a move to a dead-letter queue, an export or an import adds to a dead letter. */
+    public static final List<String> HISTORY = List.of(ORIGIN, ERROR, ID_SALT);
+
     /** Tells a send that the TTL of an imported message is what remains of a queue's. It is neither transmitted nor stored. */
     public static final String TTL_FROM_QUEUE = ":ttlFromQueue";
 

@@ -9,6 +9,7 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeDirectory;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -17,11 +18,13 @@ import io.raftqueue.http.MessageLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -131,7 +134,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     }
 
     @Test
-    void anImportedDeadLetterKeepsItsErrorUnlessItsHeadersAreFull() throws IOException {
+    void anImportedDeadLetterKeepsItsErrorEvenIfItsHeadersAreFull() throws IOException {
         var export = new ByteArrayOutputStream();
         for (String header : List.of("short", "x".repeat(65_510))) {
             var message =
@@ -144,7 +147,29 @@ class MessageFidelityTest extends ProxiedNodeFixture {
                 runWithStdin(export.toString(StandardCharsets.UTF_8).lines().toList(), "import");
 
         assertThat(imported.out()).contains("\"stored\":2");
-        assertThat(run("errors", name + ".dead", "--state=ready").out()).contains("\"no customer #\",\"count\":1");
+        assertThat(run("errors", name + ".dead", "--state=ready").out()).contains("\"no customer #\",\"count\":2");
+    }
+
+    @Test
+    void aMovedDeadLetterWithFullHeadersCanBeImportedAndMoved(@TempDir Path directory) throws Exception {
+        var full = SendOptions.none().header("h", "x".repeat(65_510));
+        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+            RaftQueue<String> parked = old.queue(name, PayloadCodec.string());
+            RaftQueue<String> source = old.queue("source", PayloadCodec.string());
+            parked.configure(settings -> settings);
+            source.configure(settings -> settings.deadLetterQueue(name));
+            source.send("a", full);
+            source.leaseAsync(Duration.ofSeconds(30)).join().reject("e".repeat(5_000));
+            await().until(() -> parked.size() == 1);
+        }
+
+        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import");
+
+        assertThat(imported.code()).as(imported.err()).isZero();
+        assertThat(raw.find(1).message().headers()).containsKeys("h", ":origin", ":error", "aws.sqs.idSalt");
+        assertThat(run("move", name, name + "-2").err()).isEmpty();
+        assertThatThrownBy(() -> queue.send("b", full.header("aws.sqs.idSalt", "x".repeat(5_000))))
+                .isInstanceOf(MessageTooLargeException.class);
     }
 
     @Test

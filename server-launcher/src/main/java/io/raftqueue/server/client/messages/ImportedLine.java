@@ -11,6 +11,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.routes.SendJson;
 import io.raftqueue.internal.queue.QueueMetadata;
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -155,9 +156,10 @@ record ImportedLine(
             outgoing = outgoing.withAddedHeader(ReservedHeaders.ID_SALT, QueueMetadata.NONE.idSaltText());
         }
         if (error != null) {
+            String kept = error.length() > ErrorText.MAX_LENGTH ? ErrorText.shorten(error) : error;
             // Encoding replaces unpaired surrogates, for which the message would be refused.
             outgoing = outgoing.withAddedHeader(
-                    ReservedHeaders.ERROR, new String(error.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
+                    ReservedHeaders.ERROR, new String(kept.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
         }
         return outgoing;
     }

@@ -5,7 +5,6 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
-import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.HashMap;
@@ -22,8 +21,6 @@ public record Outgoing(
         EncodedMessage message,
         SendOptions options,
         @Nullable EncodedMessage original) {
-    /** More than the group, priority and name take as headers. */
-    private static final int MAX_OPTION_HEADERS_LENGTH = 1_024;
 
     public Outgoing(EncodedMessage message, SendOptions options) {
         this(message, options, null);
@@ -82,13 +79,9 @@ public record Outgoing(
         return withReserved(ReservedHeaders.TTL_FROM_QUEUE, "");
     }
 
-    /** Adds the header if it fits: a message must not be refused for one that its sender did not set. */
+    /** Adds one of the {@link ReservedHeaders#HISTORY} headers. */
     Outgoing withAddedHeader(String header, String value) {
-        Outgoing added = withReserved(header, value);
-        long metadata = added.size() - message.payload().length + MAX_OPTION_HEADERS_LENGTH;
-        return metadata > MessageBody.MAX_METADATA_LENGTH
-                ? this
-                : new Outgoing(added.message, options, withoutAddedHeaders().message);
+        return new Outgoing(withReserved(header, value).message, options, withoutAddedHeaders().message);
     }
 
     Outgoing withoutAddedHeaders() {

@@ -69,6 +69,15 @@ class ImportedLineTest {
                 .containsEntry(":error", "no ?");
     }
 
+    @Test
+    void aLongErrorIsShortenedLikeThatOfAWorker() throws IOException {
+        assertThat(parse("dead", "\"error\":\"" + "e".repeat(70_000) + '"')
+                        .message()
+                        .headers()
+                        .get(":error"))
+                .hasSize(1_024);
+    }
+
     private static Outgoing parse(String state, String fields) throws IOException {
         String line = "{\"queue\":\"q\",\"state\":\"%s\",\"id\":\"1\",\"payload\":1,%s}".formatted(state, fields);
         return ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing();
