@@ -58,9 +58,10 @@ final class OriginScan {
         return Math.max(partial.estimate(source, holder), counts.estimate(source, holder));
     }
 
-    /** Reads messages until the counts are current or the time is up. */
+    /** Reads messages until the counts are current or the time is up. Reads none while the queue has no source. */
     void advance(BooleanSupplier hasTime) {
-        if (nextId >= endId && !begin()) {
+        Map<Long, Long> departed = readSources(); // first, so that a concurrent move is not missed
+        if (departed.isEmpty() || (nextId >= endId && !begin(departed))) {
             return;
         }
         boolean exhausted = node.scan(node.queue(queue, PayloadCodec.raw()), LIVE, nextId, status -> {
@@ -87,8 +88,8 @@ final class OriginScan {
     }
 
     /** Returns false if nothing has changed. */
-    private boolean begin() {
-        Map<Long, Long> departed = readSources(); // first, so that a concurrent move is not missed
+    private boolean begin(Map<Long, Long> departed) {
+
         ReplicatedQueueStats stats = node.backend.queueStats(queue);
         if (stats == null) {
             return false;
@@ -112,7 +113,7 @@ final class OriginScan {
         Map<Long, Long> departed = new HashMap<>();
         for (String source : Set.copyOf(sources)) {
             ReplicatedQueueStats stats = node.backend.queueStats(source);
-            if (stats == null) {
+            if (stats == null || !queue.equals(stats.settings().deadLetterQueue())) {
                 sources.remove(source);
             } else {
                 departed.put(stats.uid(), OriginCounts.departed(stats));

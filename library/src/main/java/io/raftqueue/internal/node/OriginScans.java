@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts the messages of dead-letter queues by their origin, in the background, because only their bodies name it. A queue
- * is scanned from the first request for its counts until it is deleted. All scans together take a twentieth of one thread's
- * time. Thread-safe.
+ * is scanned from the first request for its counts, while it has a source. All scans together take a twentieth of one
+ * thread's time. Thread-safe.
  */
 final class OriginScans {
     private static final Logger LOG = LoggerFactory.getLogger(OriginScans.class);

@@ -29,6 +29,7 @@ class OriginScanTest {
         parked.configure(settings -> settings);
         List.of("a", "a", "b", "b").forEach(this::fail);
         scan = new OriginScan(node, "parked");
+        assertThat(counts()).as("registers the sources").containsExactly(2L, 2L);
     }
 
     private void fail(String source) {
@@ -89,9 +90,8 @@ class OriginScanTest {
 
     @Test
     void anArrivalFromARecreatedSourceCountsAtOnce() {
-        assertThat(counts()).containsExactly(2L, 2L);
         advance(4);
-        node.deleteQueue("a");
+        node.deleteQueue("a").join();
 
         fail("a");
 
@@ -100,13 +100,32 @@ class OriginScanTest {
 
     @Test
     void importedMessagesCountAsSoonAsTheyAreRead() {
-        assertThat(counts()).containsExactly(2L, 2L);
         advance(4);
         List.of("a", "b").forEach(this::importFrom);
 
         advance(1);
 
         assertThat(counts()).containsExactly(3L, 2L);
+    }
+
+    @Test
+    void aFormerDeadLetterQueueIsNotReadUntilItIsOneAgain() {
+        advance(4);
+        List.of("a", "b").forEach(source -> setDeadLetterQueue(source, ""));
+        parked.delete(1);
+
+        scan.advance(() -> {
+            throw new AssertionError("it has read a message");
+        });
+
+        setDeadLetterQueue("a", "parked");
+        assertThat(counts()).startsWith(2L);
+        advance(3);
+        assertThat(counts()).startsWith(1L);
+    }
+
+    private void setDeadLetterQueue(String source, String target) {
+        node.queue(source, PayloadCodec.string()).changeSettings(Map.of("deadLetterQueue", target));
     }
 
     private void importFrom(String source) {

@@ -62,8 +62,11 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             writeNodes(json, status);
             issues.addAll(NodeHealth.of(status));
         }
+        Map<String, Long> moved = queues.stream()
+                .filter(queue -> queue.settings().deadLetterQueue() != null)
+                .collect(Collectors.toMap(QueueStats::name, queue -> MovedDeadLetters.count(queue, node)));
         Set<String> holders = queues.stream()
-                .filter(queue -> MovedDeadLetters.count(queue, node) > 0)
+                .filter(queue -> moved.getOrDefault(queue.name(), 0L) > 0)
                 .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))
                 .collect(Collectors.toSet());
         // Without a leader nothing can be consumed, and a dead-letter queue needs no consumers.
@@ -76,7 +79,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
                 this::refusesSends));
         issues.addAll(QueueHealth.ofDeadLetterQueues(
                 queues,
-                queue -> seesDeadLetterQueue(principal, queue) ? MovedDeadLetters.count(queue, node) : 0,
+                queue -> seesDeadLetterQueue(principal, queue) ? moved.getOrDefault(queue.name(), 0L) : 0,
                 node::queueStats));
         issues.sort(Comparator.comparing(issue -> !issue.critical()));
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
@@ -84,7 +87,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             writeQueue(out, queue);
             if (seesDeadLetterQueue(principal, queue)) {
                 out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
-                out.writeNumberField("deadMoved", MovedDeadLetters.count(queue, node));
+                out.writeNumberField("deadMoved", moved.getOrDefault(queue.name(), 0L));
             }
             List<String> may = roles(role -> principal.may(role, queue.name()));
             if (!may.equals(everywhere)) {
