@@ -243,7 +243,9 @@ final class QueueBean implements QueueMXBean {
             MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(name));
             if (moved != null) {
                 CurrentCaller.authorize(Operation.BROWSE, name, moved.holder());
-                moved.scan(node, dead -> rows.add(MessageRow.of(dead)) && rows.size() < n);
+                moved.scan(
+                        node.queue(moved.holder(), PayloadCodec.raw()),
+                        dead -> rows.add(MessageRow.of(dead)) && rows.size() < n);
             }
             return rows;
         });
@@ -374,6 +376,7 @@ final class QueueBean implements QueueMXBean {
 
     private void change(QueueSetting setting, String value) {
         Map<String, String> values = Map.of(setting.name(), setting.checked(value));
+        CurrentCaller.authorize(Operation.CONFIGURE, name, values.get("deadLetterQueue"));
         PlainErrors.join(() -> NodeSettings.of(node).changeSettings(name, values, null));
     }
 

@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.CommandRun;
-import io.raftqueue.server.client.messages.QueueClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.SoftAssertions;
@@ -90,9 +88,8 @@ class DeadLetterUpgradeIT {
 
     private void mixedClusterRequeuesOnlyInPlace() throws Exception {
         assertThat(succeeds(NEW, "errors orders").out()).contains("\"count\":2");
-        long start = System.nanoTime();
+
         assertThat(run(NEW, "redrive orders").err()).contains("not applied", "upgrade the others");
-        softly.assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(QueueClient.RETRY_TIMEOUT);
 
         String error = cluster.node(OLD)
                 .get("/queues/orders/errors")

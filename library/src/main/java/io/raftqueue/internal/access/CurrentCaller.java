@@ -1,5 +1,7 @@
 package io.raftqueue.internal.access;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The remote client on whose behalf this thread runs an MBean operation. JMX has no parameter for it, and only the operation
  * knows which dead-letter queue it is about to use.
@@ -10,7 +12,7 @@ public final class CurrentCaller {
     private CurrentCaller() {}
 
     /** Throws the client's refusal unless it may perform the operation. A local client may do whatever the process can. */
-    public static void authorize(Operation operation, String queue, String otherQueue) {
+    public static void authorize(Operation operation, String queue, @Nullable String otherQueue) {
         Operation.Caller caller = CALLER.get();
         if (caller != null) {
             operation.authorize(caller, queue, otherQueue);

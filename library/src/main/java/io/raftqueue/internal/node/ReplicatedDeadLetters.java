@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -56,14 +57,12 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     @Override
     public List<MessageStatus<T>> browseMoved(int limit) {
-        if (limit < 0) {
-            throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
-        }
+        ReplicatedQueue.checkLimit(limit);
         queue.awaitReadBarrier();
         MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(queue.name()));
         var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, node.clock);
         if (moved != null && limit > 0) {
-            moved.scan(node, dead -> {
+            moved.scan(node.queue(moved.holder(), PayloadCodec.raw()).withTimeout(queue.timeout()), dead -> {
                 results.add(() -> decoded(dead, moved.holder()));
                 return results.size() < limit;
             });

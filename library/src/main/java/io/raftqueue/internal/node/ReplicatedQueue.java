@@ -545,9 +545,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<MessageStatus<T>> inspect(Set<MessageState> states, long fromId, int limit) {
-        if (limit < 0) {
-            throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
-        }
+        checkLimit(limit);
         awaitReadBarrier();
         return new Inspection<>(this, node.backend).messages(states, fromId, limit);
     }
@@ -617,11 +615,15 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
      * @param pollable whether to skip messages that a poll would not return now
      */
     BrowseIterator browseIterator(int limit, boolean pollable) {
+        checkLimit(limit);
+        awaitReadBarrier();
+        return new BrowseIterator(node.backend, name, limit, pollable);
+    }
+
+    static void checkLimit(int limit) {
         if (limit < 0) {
             throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
         }
-        awaitReadBarrier();
-        return new BrowseIterator(node.backend, name, limit, pollable);
     }
 
     /** Throws the exception that a call would get if this handle or its node is closed. */
@@ -699,6 +701,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public RaftQueue<T> pipelined() {
         FetchMode mode = view.workerMode.withRuns(FetchMode.Runs.SEQUENTIAL);
         return with(new View(view.timeoutNanos, view.completionExecutor, mode, view.consumer, view.numbering));
+    }
+
+    Duration timeout() {
+        return Duration.ofNanos(view.timeoutNanos);
     }
 
     RaftQueue<T> withInlineCallbacks() {

@@ -6,7 +6,6 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.Origin;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +66,11 @@ public record MovedDeadLetters(String source, String holder) {
     }
 
     /** Passes those that exist now to the visitor, in id order, until it returns false. Blocks. */
-    public void scan(RaftNode node, Predicate<MessageStatus<EncodedMessage>> visitor) {
-        RaftQueue<EncodedMessage> queue = node.queue(holder, PayloadCodec.raw());
-        var unused = queue.size(); // a read barrier
-        BulkOperations bulk = BulkOperations.of(node);
+    public void scan(RaftQueue<EncodedMessage> holderQueue, Predicate<MessageStatus<EncodedMessage>> visitor) {
+        var unused = holderQueue.size(); // a read barrier
+        BulkOperations bulk = BulkOperations.of(holderQueue.node());
         long end = bulk.nextMessageId(holder);
-        bulk.scan(queue, STATES, 0, status -> {
+        bulk.scan(holderQueue, STATES, 0, status -> {
             MessageStatus<EncodedMessage> dead = view(status);
             return status.message().id() < end && (dead == null || visitor.test(dead));
         });

@@ -181,57 +181,71 @@ final class GuardedBeans implements InvocationHandler {
     private @Nullable Object invokeOperation(
             Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
             throws JMException {
-        checkOperation(client, bean, operation, arguments);
+        checkVisible(client, bean, operation);
+        List<String> texts = arguments == null
+                ? List.of()
+                : Stream.of(arguments).map(String::valueOf).toList();
+        String action = Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
+        boolean changes = !isReadOnly(bean, operation);
+        // An operation on a queue may still refuse the client for a second queue. One on the node may end the process.
+        boolean auditAfterwards = changes && queue(bean) != null;
+        try {
+            if (changes) {
+                boolean namesQueue = operation.equals("deleteQueue") && texts.size() == 1;
+                authorizeChange(client, namesQueue ? texts.get(0) : queue(bean), operation);
+                if (!auditAfterwards) {
+                    Audit.log(client.name(), from, action);
+                }
+            }
+            return invokeAs(client, bean, operation, arguments, types);
+        } catch (SecurityException denied) {
+            auditAfterwards = true;
+            action += " refused";
+            throw denied;
+        } finally {
+            if (auditAfterwards) {
+                Audit.log(client.name(), from, action);
+            }
+        }
+    }
+
+    private @Nullable Object invokeAs(
+            Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
+            throws JMException {
         CurrentCaller.set(caller(client, queue(bean), operation));
         try {
             return beans.invoke(bean, operation, arguments, types);
         } catch (RuntimeMBeanException e) {
-            if (e.getCause() instanceof SecurityException denied) {
-                Audit.log(client.name(), from, Audit.shortened("JMX " + operation + " of " + bean) + " refused");
-                throw denied;
-            }
-            throw e;
+            throw e.getCause() instanceof SecurityException denied ? denied : e;
         } finally {
             CurrentCaller.clear();
         }
     }
 
-    private void checkOperation(Client client, ObjectName bean, String operation, Object @Nullable [] arguments)
-            throws JMException {
+    private static void checkVisible(Client client, ObjectName bean, String operation) throws JMException {
         if (bean.getDomain().equals(JAVA_DOMAIN)) {
             if (!canSee(client, bean)
                     || !"Threading".equals(bean.getKeyProperty("type"))
                     || !THREAD_OPERATIONS.contains(operation)) {
                 throw accessDenied(client, operation + " of " + bean + " is not allowed over remote JMX");
             }
-            return;
-        }
-        if (!canSee(client, bean)) {
+        } else if (!canSee(client, bean)) {
             throw new InstanceNotFoundException(bean + " does not exist or is not visible to " + client.name());
+        }
+    }
+
+    private boolean isReadOnly(ObjectName bean, String operation) throws JMException {
+        if (bean.getDomain().equals(JAVA_DOMAIN)) {
+            return THREAD_OPERATIONS.contains(operation);
         }
         MBeanOperationInfo[] overloads = Stream.of(beans.getMBeanInfo(bean).getOperations())
                 .filter(info -> info.getName().equals(operation))
                 .toArray(MBeanOperationInfo[]::new);
-        boolean readOnly = overloads.length > 0
+        return overloads.length > 0
                 && Arrays.stream(overloads).allMatch(info -> info.getImpact() == MBeanOperationInfo.INFO);
-        if (!readOnly) {
-            List<String> texts = arguments == null
-                    ? List.of()
-                    : Stream.of(arguments).map(String::valueOf).toList();
-            String action =
-                    Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
-            try {
-                boolean namesQueue = operation.equals("deleteQueue") && texts.size() == 1;
-                authorizeChange(client, namesQueue ? texts.get(0) : queue(bean), operation, texts);
-            } catch (SecurityException denied) {
-                Audit.log(client.name(), from, action + " refused");
-                throw denied;
-            }
-            Audit.log(client.name(), from, action);
-        }
     }
 
-    private static void authorizeChange(Client client, @Nullable String queue, String method, List<String> arguments) {
+    private static void authorizeChange(Client client, @Nullable String queue, String method) {
         if (queue == null) {
             if (!client.mayEverywhere(ClientRole.ADMIN)) {
                 throw missingRole(client, method, "admin");
@@ -243,13 +257,7 @@ final class GuardedBeans implements InvocationHandler {
             case "cancel" -> Operation.SEND;
             default -> Operation.MANAGE;
         };
-        boolean setsTarget = operation == Operation.CONFIGURE
-                && arguments.size() == 2
-                && arguments.get(0).equals("deadLetterQueue");
-        operation.authorize(
-                caller(client, queue, method),
-                queue,
-                setsTarget ? arguments.get(1).trim() : null);
+        operation.authorize(caller(client, queue, method), queue, null);
     }
 
     private static Operation.Caller caller(Client client, @Nullable String queue, String method) {

@@ -1,12 +1,15 @@
 package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
@@ -16,6 +19,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -283,5 +287,39 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     void deleteQueues() {
         List.of(queue, other, parked)
                 .forEach(each -> node.deleteQueue(each.name()).join());
+    }
+
+    @Test
+    void aRedriveThatNeedsAnUpgradeIsNotRetried() {
+        injectFaults(
+                containing("GET /queues/" + name + "/redrives"),
+                request -> proxyResponse(200, "{\"supported\":false}"));
+        injectFaults(containing("POST /queues/" + name + "/redrives"), request -> proxyResponse(503, "upgrade"));
+        queue.send("a");
+
+        assertThat(run("redrive", name).code()).isEqualTo(1);
+
+        assertThat(queue.deadLetters().redrives()).isEmpty();
+    }
+
+    @Test
+    void browsingTheDeadLetterQueueHasTheTimeoutOfTheHandle() {
+        String holder = "unreachable-" + UUID.randomUUID();
+        node.configureQueue(holder, settings -> settings).join();
+        queue.configure(settings -> settings.deadLetterQueue(holder));
+        onEveryRequest(request -> request.contains(holder) ? "" : forward(request));
+
+        try (var client = RaftQueueClient.builder()
+                .to(address().toString())
+                .timeout(Duration.ofHours(1))
+                .open()) {
+            RaftQueue<String> remote = client.queue(name, PayloadCodec.string());
+            assertThat(remote.settings()).containsEntry("deadLetterQueue", holder);
+
+            assertThatThrownBy(() -> remote.withTimeout(Duration.ofSeconds(1))
+                            .deadLetters()
+                            .browseMoved(1))
+                    .isInstanceOf(NoLeaderException.class);
+        }
     }
 }

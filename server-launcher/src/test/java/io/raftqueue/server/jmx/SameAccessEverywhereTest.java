@@ -12,6 +12,7 @@ import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.server.jmx.EveryInterface.Outcome;
@@ -598,5 +599,24 @@ class SameAccessEverywhereTest {
             assertThat(server.http("shop", "POST " + path + route)).isEqualTo(Outcome.DENIED);
         }
         assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll");
+    }
+
+    @Test
+    void aJmxOperationHasOneAuditLineThatSaysWhetherItWasRefused() throws Exception {
+        var subject = new Subject();
+        subject.moveDeadLetterTo("hr-" + subject.name);
+        var bean = server.bean(subject.name);
+
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            for (String client : List.of("reader", "shop", "ops")) {
+                server.jmx(client, bean, "redrive", 0);
+
+                assertThat(audit.drain())
+                        .filteredOn(line -> line.contains("JMX"))
+                        .singleElement()
+                        .asString()
+                        .endsWith(client.equals("ops") ? "with [0]" : "with [0] refused");
+            }
+        }
     }
 }
