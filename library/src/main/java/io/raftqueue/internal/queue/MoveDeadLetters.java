@@ -8,6 +8,7 @@ import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -187,15 +188,21 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             return new Result.Done();
         }
         batch.queues.touched.add(to);
+        var heldGroups = new TreeSet<Long>();
         for (int i = 0; i < moved.size(); i++) {
             Rewritten item = moved.get(i);
             TrackedMessage message = queue.tracked.find(item.id());
-            if (message == null
-                    || !isMovable(message)
+            if (message == null || !isMovable(message)) {
+                continue;
+            }
+            if (heldGroups.contains(message.group)
                     || queue.redrives.awaits(message)
                     || message.entry > readAtIndex // requeued and failed again, with another error
                     || message.bodyQueue != item.bodyQueue()
                     || message.body != item.body()) {
+                if (message.group != 0 && batch.queues.rules().movesGroupsInOrder()) {
+                    heldGroups.add(message.group); // the rest of its group must not overtake it
+                }
                 continue;
             }
             if (!to.hasCapacityFor(1, message.bytes)) {

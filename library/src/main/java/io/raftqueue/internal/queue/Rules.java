@@ -36,6 +36,7 @@ import io.raftqueue.internal.text.ReservedHeaders;
  * @param recordsEndings whether a message records that its leases expired, or that its last delivery was released
  * @param saltsMessageIds whether a new queue gets a {@link QueueMetadata#idSalt}
  * @param ignoresRequestTrace whether a retried send may have another {@link ReservedHeaders#REQUEST_TRACE}
+ * @param movesGroupsInOrder whether a move that skips a dead letter also skips the rest of its group
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -62,6 +63,7 @@ record Rules(
         boolean recordsEndings,
         boolean saltsMessageIds,
         boolean ignoresRequestTrace,
+        boolean movesGroupsInOrder,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -114,6 +116,7 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -677,14 +677,18 @@ final class ReferenceModel {
                 || queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
             return new Result.Done();
         }
+        List<String> heldGroups = new ArrayList<>();
         for (DeliveryCommand.Rewritten item : move.moved()) {
             Message message = queue.messages.get(item.id());
-            boolean unchanged = message != null
-                    && (message.state == StoredState.FAILED || message.state == StoredState.REJECTED)
-                    && message.entry <= move.readAtIndex()
+            if (message == null || (message.state != StoredState.FAILED && message.state != StoredState.REJECTED)) {
+                continue;
+            }
+            String group = message.content.group();
+            boolean unchanged = message.entry <= move.readAtIndex()
                     && message.bodyQueue == item.bodyQueue()
                     && message.body == item.body();
-            if (!unchanged || queue.redrives.awaits(message)) {
+            if (!unchanged || queue.redrives.awaits(message) || (group != null && heldGroups.contains(group))) {
+                heldGroups.add(group);
                 continue;
             }
             List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
