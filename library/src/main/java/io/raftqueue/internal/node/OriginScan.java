@@ -30,7 +30,11 @@ final class OriginScan {
     }
 
     private final ReplicatedNode node;
-    final String queue;
+    private final String queue;
+
+    /** Of the queue when this scan was created; 0 if it did not exist. */
+    private final long uid;
+
     private final Set<String> sources = ConcurrentHashMap.newKeySet();
 
     /** Of the last complete scan. */
@@ -51,10 +55,35 @@ final class OriginScan {
     OriginScan(ReplicatedNode node, String queue) {
         this.node = node;
         this.queue = queue;
+        this.uid = currentUid();
+    }
+
+    private long currentUid() {
+        ReplicatedQueueStats stats = node.backend.queueStats(queue);
+        return stats == null ? 0 : stats.uid();
+    }
+
+    /** Returns this scan, or a new one with the same sources if the queue was deleted or created since. */
+    OriginScan current() {
+        if (uid == currentUid()) {
+            return this;
+        }
+        var next = new OriginScan(node, queue);
+        next.sources.addAll(sources);
+        return next;
+    }
+
+    void addSource(String source) {
+        sources.add(source);
+    }
+
+    /** Whether the queue is missing, and no other names it. */
+    boolean isObsolete() {
+        return uid == 0 && sources.isEmpty();
     }
 
     long estimate(ReplicatedQueueStats source, ReplicatedQueueStats holder) {
-        sources.add(source.name());
+        addSource(source.name());
         return Math.max(partial.estimate(source, holder), counts.estimate(source, holder));
     }
 
@@ -89,7 +118,6 @@ final class OriginScan {
 
     /** Returns false if nothing has changed. */
     private boolean begin(Map<Long, Long> departed) {
-
         ReplicatedQueueStats stats = node.backend.queueStats(queue);
         if (stats == null) {
             return false;

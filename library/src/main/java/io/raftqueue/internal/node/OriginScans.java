@@ -4,7 +4,6 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -26,14 +25,14 @@ final class OriginScans {
 
     private final ReplicatedNode node;
 
-    /** By the uid of the queue. */
-    private final ConcurrentNavigableMap<Long, OriginScan> scans = new ConcurrentSkipListMap<>();
+    /** By the name of the queue, which its sources keep while it is deleted and created again. */
+    private final ConcurrentNavigableMap<String, OriginScan> scans = new ConcurrentSkipListMap<>();
 
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final AtomicBoolean running = new AtomicBoolean();
 
     /** The queue that had the last turn. Only the running round uses it. */
-    private long lastUid;
+    private String lastQueue = "";
 
     OriginScans(ReplicatedNode node) {
         this.node = node;
@@ -42,15 +41,19 @@ final class OriginScans {
     long count(MovedDeadLetters moved) {
         ReplicatedQueueStats source = node.backend.queueStats(moved.source());
         ReplicatedQueueStats holder = node.backend.queueStats(moved.holder());
-        if (source == null || holder == null) {
+        if (source == null) {
             return 0;
         }
         if (!scheduled.getAndSet(true)) {
             var unused = node.threads.timer.scheduleWithFixedDelay(
                     DaemonThreads.repeatable(this::tick), INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
-        return scans.computeIfAbsent(holder.uid(), uid -> new OriginScan(node, holder.name()))
-                .estimate(source, holder);
+        OriginScan scan = scans.compute(moved.holder(), (name, known) -> {
+            OriginScan current = known == null ? new OriginScan(node, name) : known.current();
+            current.addSource(source.name());
+            return current;
+        });
+        return holder == null ? 0 : scan.estimate(source, holder);
     }
 
     private void tick() {
@@ -75,14 +78,11 @@ final class OriginScans {
 
     private void advanceInTurn(BooleanSupplier hasTime) {
         for (int left = scans.size(); left > 0 && hasTime.getAsBoolean(); left--) {
-            Map.Entry<Long, OriginScan> next =
-                    Objects.requireNonNullElse(scans.higherEntry(lastUid), scans.firstEntry());
-            lastUid = next.getKey();
-            ReplicatedQueueStats stats = node.backend.queueStats(next.getValue().queue);
-            if (stats == null || stats.uid() != lastUid) {
-                scans.remove(lastUid);
-            } else {
-                next.getValue().advance(hasTime);
+            lastQueue = Objects.requireNonNullElse(scans.higherKey(lastQueue), scans.firstKey());
+            OriginScan scan =
+                    scans.computeIfPresent(lastQueue, (name, known) -> known.isObsolete() ? null : known.current());
+            if (scan != null) {
+                scan.advance(hasTime);
             }
         }
     }
