@@ -181,11 +181,16 @@ final class GuardedBeans implements InvocationHandler {
     private @Nullable Object invokeOperation(
             Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
             throws JMException {
-        checkVisible(client, bean, operation);
         List<String> texts = arguments == null
                 ? List.of()
                 : Stream.of(arguments).map(String::valueOf).toList();
         String action = Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
+        try {
+            checkVisible(client, bean, operation);
+        } catch (SecurityException | InstanceNotFoundException denied) {
+            Audit.log(client.name(), from, action + " refused");
+            throw denied;
+        }
         boolean changes = !isReadOnly(bean, operation);
         // An operation on a queue may still refuse the client for a second queue. One on the node may end the process.
         boolean auditAfterwards = changes && queue(bean) != null;

@@ -2,6 +2,7 @@ package io.raftqueue.server.jmx;
 
 import static io.raftqueue.server.jmx.EveryInterface.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -32,7 +33,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.management.InstanceNotFoundException;
 import javax.management.MBeanOperationInfo;
+import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -599,6 +602,24 @@ class SameAccessEverywhereTest {
             assertThat(server.http("shop", "POST " + path + route)).isEqualTo(Outcome.DENIED);
         }
         assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll");
+    }
+
+    @Test
+    void aJmxOperationHasOneAuditLineIfItsBeanIsOutOfReach() throws Exception {
+        var subject = new Subject();
+        subject.moveDeadLetterTo("hr-" + subject.name);
+        var hidden = server.bean("hr-" + subject.name);
+
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            assertThatThrownBy(() -> server.jmx("shop-only", hidden, "purge"))
+                    .isInstanceOf(InstanceNotFoundException.class);
+            server.jmx("ops", ObjectName.getInstance("java.lang:type=Memory"), "gc");
+
+            assertThat(audit.drain())
+                    .filteredOn(line -> line.contains("JMX"))
+                    .hasSize(2)
+                    .allMatch(line -> line.endsWith(" refused"));
+        }
     }
 
     @Test
