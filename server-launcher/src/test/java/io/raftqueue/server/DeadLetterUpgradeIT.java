@@ -54,6 +54,7 @@ class DeadLetterUpgradeIT {
 
         oldNodeLeavesMovedDeadLettersAlone();
         mixedClusterRequeuesOnlyInPlace();
+        oldNodeImportsADeadLetterWithFullHeaders();
 
         assertThat(cluster.node(OLD).terminate()).isZero();
         cluster.start(OLD);
@@ -102,6 +103,19 @@ class DeadLetterUpgradeIT {
             softly.assertThat(requeued.err()).contains("left out");
             rejectNext();
         }
+    }
+
+    private void oldNodeImportsADeadLetterWithFullHeaders() throws Exception {
+        String line = "{'queue':'full','state':'dead','id':'%d','payload':1,'error':'no customer','headers':{'h':'%s'}}"
+                .replace('\'', '"');
+        List<String> export = List.of(line.formatted(1, "x"), line.formatted(2, "x".repeat(65_510)));
+        for (int run = 0; run < 2; run++) {
+            NodeProcess imported = start("import", Launch.plain(), export);
+            softly.assertThat(imported.awaitExit()).as(imported::toString).isZero();
+        }
+        softly.assertThat(run(OLD, "peek full.dead").lines())
+                .map(message -> message.contains("no customer"))
+                .containsExactly(true, true);
     }
 
     private void upgradedClusterRedrivesWhatTheReleaseMoved() {
