@@ -73,7 +73,7 @@
         </configuration>
         <executions>
           <execution>
-            <!-- Test support shared with the server's tests: the FIFO checker, free ports, JUnit extensions, the docs parser. -->
+            <!-- Test support shared with the server's tests: the FIFO checker, free ports, JUnit extensions, log capture, the docs parser. -->
             <id>simulation</id>
             <goals>
               <goal>test-jar</goal>
@@ -82,6 +82,7 @@
               <includes>
                 <include>io/raftqueue/simulation/**</include>
                 <include>io/raftqueue/pages/**</include>
+                <include>io/raftqueue/internal/replica/LoggedLines.class</include>
                 <include>io/raftqueue/released/PublicApi*</include>
                 <include>io/raftqueue/released/RecordedResponses*</include>
                 <include>io/raftqueue/benchmark/Load*</include>
