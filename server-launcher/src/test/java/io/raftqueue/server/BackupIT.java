@@ -104,6 +104,7 @@ class BackupIT {
                 "-id=new01 -dir=restored -haddr=localhost:" + processes.freePort() + " -members=" + members);
         NodeProcess second = processes.start(
                 "-id=new02 -dir=second -haddr=localhost:" + processes.freePort() + " -members=" + members);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
         await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(second) == 2);
         long sentLater =
                 first.post(ORDERS + "/messages", "later").json().path("id").asLong();
