@@ -83,7 +83,6 @@ final class OriginScan {
     }
 
     long estimate(ReplicatedQueueStats source, ReplicatedQueueStats holder) {
-        addSource(source.name());
         return Math.max(partial.estimate(source, holder), counts.estimate(source, holder));
     }
 

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record Redrive(String queue, long queueUid, boolean dead, String target, List<Rewritten> messages)
         implements Command {
-    private static final List<String> REMOVED_HEADERS =
-            List.of(ReservedHeaders.ORIGIN, ReservedHeaders.ERROR, ReservedHeaders.ID_SALT, ReservedHeaders.NAME);
 
     public Redrive {
         messages = List.copyOf(messages);
@@ -120,7 +118,8 @@ public record Redrive(String queue, long queueUid, boolean dead, String target, 
     /** Returns a dead letter in the form in which it is redriven. */
     public static MessageBody withoutHistory(MessageBody body) {
         var headers = new TreeMap<>(body.headers());
-        REMOVED_HEADERS.forEach(headers::remove);
+        ReservedHeaders.HISTORY.forEach(headers::remove);
+        headers.remove(ReservedHeaders.NAME);
         return body.withHeaders(headers);
     }
 

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +41,9 @@ class OriginScanTest {
     }
 
     private List<Long> counts() {
-        return Stream.of("a", "b")
+        List<String> sources = List.of("a", "b");
+        sources.forEach(scan::addSource);
+        return sources.stream()
                 .map(source -> scan.estimate(node.backend.queueStats(source), node.backend.queueStats("parked")))
                 .toList();
     }
