@@ -5,8 +5,10 @@ import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.replica.runtime.EngineChoice;
 import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
@@ -14,12 +16,14 @@ import io.raftqueue.internal.time.Clock;
 import io.raftqueue.jmx.NodeBeans;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntSupplier;
 import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +39,7 @@ public final class RaftNodeBuilder {
     private static final long MIN_HEAP_BYTES = 16 << 20;
 
     private static final int MAX_BATCH_BYTES = 64 << 20;
+    private static final int MAX_PORT_ATTEMPTS = 5;
     private static final String DEFAULT_ID = "node01";
 
     private @Nullable String id;
@@ -56,6 +61,7 @@ public final class RaftNodeBuilder {
     private @Nullable StackSource stack;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
+    private IntSupplier freePorts = LoopbackPorts::ephemeral;
     private final List<NodeListener> listeners = new ArrayList<>();
 
     /** The startup mode, with the builder call that selected it for error messages. */
@@ -329,6 +335,12 @@ public final class RaftNodeBuilder {
         }
     }
 
+    /** Replaces the source of a standalone node's port. Visible for tests. */
+    RaftNodeBuilder freePorts(IntSupplier freePorts) {
+        this.freePorts = freePorts;
+        return this;
+    }
+
     private RaftNodeBuilder deleteOnClose() {
         deleteOnClose = true;
         return this;
@@ -345,13 +357,7 @@ public final class RaftNodeBuilder {
      * @throws UncheckedIOException if the directory cannot be created, or the node cannot bind its Raft address
      */
     public RaftNode start() {
-        NodeOptions options = options();
-        HeapBudget heap = HeapBudget.ofThisProcess();
-        ReplicatedNode node = ReplicatedNode.start(
-                options,
-                new EngineChoice(engine, stack),
-                electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
-                maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
+        ReplicatedNode node = startNode();
         if (tracing != null) {
             node.tracing(tracing);
         }
@@ -359,6 +365,32 @@ public final class RaftNodeBuilder {
             node.whenClosed(NodeBeans.register(node)::close);
         }
         return node;
+    }
+
+    private ReplicatedNode startNode() {
+        HeapBudget heap = HeapBudget.ofThisProcess();
+        for (int attempt = 1; ; attempt++) {
+            NodeOptions options = options();
+            try {
+                return ReplicatedNode.start(
+                        options,
+                        new EngineChoice(engine, stack),
+                        electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
+                        maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
+            } catch (UncheckedIOException e) {
+                // Another socket can take a free port while the node opens its log.
+                if (!listensOnFreePort(options.begin())
+                        || !Causes.includes(e, BindException.class)
+                        || attempt == MAX_PORT_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** A custom JGroups stack may have ports of its own, and an application's channel cannot be started twice. */
+    private boolean listensOnFreePort(Begin begin) {
+        return begin instanceof Begin.Standalone && raftAddress == null && bindAddress == null && stack == null;
     }
 
     /** Returns the options, after checking that they are consistent. */
@@ -426,7 +458,7 @@ public final class RaftNodeBuilder {
             return raftAddress;
         }
         if (begin instanceof Begin.Standalone) {
-            return "localhost:" + FreePort.find();
+            return "localhost:" + freePorts.getAsInt();
         }
         if (begin instanceof Begin.Restart) {
             return "";

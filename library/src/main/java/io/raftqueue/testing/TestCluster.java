@@ -5,21 +5,17 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -37,11 +33,6 @@ import java.util.stream.IntStream;
  */
 public final class TestCluster implements AutoCloseable {
     private static final long POLL_INTERVAL_MILLIS = 5;
-
-    /** Below Linux's ephemeral port range, where an outgoing connection could take the port while its node is down. */
-    private static final int FIRST_PORT = 10_000;
-
-    private static final int LAST_PORT = 20_000;
 
     private final Engine engine;
     private final Path directory;
@@ -64,13 +55,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static TestCluster start(int nodes, Engine engine) {
-        Set<Integer> ports = new LinkedHashSet<>();
-        while (ports.size() < nodes) {
-            ports.add(freePort());
-        }
-        List<Integer> each = List.copyOf(ports);
+        List<Integer> ports = LoopbackPorts.belowEphemeralRange(nodes);
         List<String> members = IntStream.range(0, nodes)
-                .mapToObj(i -> id(i + 1) + "=localhost:" + each.get(i))
+                .mapToObj(i -> id(i + 1) + "=localhost:" + ports.get(i))
                 .toList();
         TestCluster cluster;
         try {
@@ -91,19 +78,6 @@ public final class TestCluster implements AutoCloseable {
 
     private static String id(int number) {
         return "node0" + number;
-    }
-
-    private static int freePort() {
-        IOException last = null;
-        for (int attempt = 0; attempt < 1_000; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException e) { // in use
-                last = e;
-            }
-        }
-        throw new IllegalStateException("no loopback port from " + FIRST_PORT + " to " + LAST_PORT + " is free", last);
     }
 
     /**

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
+import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.Platform;
 import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.text.HostPort;
@@ -13,23 +14,19 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /** The demo: starts three nodes, sends and receives through all of them, and prints each step as a curl command. */
 final class Demo implements AutoCloseable {
     private static final int NODES = 3;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-    private static final int MAX_PORT_ATTEMPTS = 1_000;
+
     private static final String EMPTY = "{\"Data\":{}}\n";
 
     private final PrintWriter out;
@@ -90,8 +87,8 @@ final class Demo implements AutoCloseable {
         print("  " + curl(0, "/members"));
     }
 
-    private void configureNodes() throws IOException {
-        List<Integer> ports = freePorts(2 * NODES);
+    private void configureNodes() {
+        List<Integer> ports = LoopbackPorts.belowEphemeralRange(2 * NODES);
         for (int i = 0; i < NODES; i++) {
             String id = "node0" + (i + 1);
             nodes.add(new Settings(
@@ -196,24 +193,6 @@ final class Demo implements AutoCloseable {
     private void print(String line) {
         out.println(line);
         out.flush();
-    }
-
-    /**
-     * Finds free ports below the ephemeral range, so that no outgoing connection takes one before its node binds it.
-     */
-    private static List<Integer> freePorts(int count) throws IOException {
-        var ports = new ArrayList<Integer>();
-        int port = 10_000 + new Random().nextInt(20_000);
-        for (int tries = MAX_PORT_ATTEMPTS; ports.size() < count; tries--, port++) {
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                ports.add(socket.getLocalPort());
-            } catch (BindException e) {
-                if (tries <= 0) {
-                    throw new IOException("cannot find a free port for the demo; the last one tried was " + port, e);
-                }
-            }
-        }
-        return ports;
     }
 
     @Override

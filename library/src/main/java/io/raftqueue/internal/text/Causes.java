@@ -13,6 +13,11 @@ public final class Causes {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
+    /** Whether the failure or one of its causes has the type. */
+    public static boolean includes(Throwable failure, Class<? extends Throwable> type) {
+        return type.isInstance(failure) || (failure.getCause() != null && includes(failure.getCause(), type));
+    }
+
     /** The message of the innermost cause, on one line. */
     public static String oneLine(Throwable failure) {
         Throwable innermost = failure;
