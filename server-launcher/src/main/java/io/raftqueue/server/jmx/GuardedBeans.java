@@ -99,10 +99,15 @@ final class GuardedBeans implements InvocationHandler {
             case "isRegistered" -> {
                 return canSee(client, (ObjectName) args[0]) && beans.isRegistered((ObjectName) args[0]);
             }
+            case "getClassLoaderFor" -> {
+                if (!canSee(client, (ObjectName) args[0])) {
+                    // The JDK asks before each operation, so a refusal here would keep that out of the audit log.
+                    return GuardedBeans.class.getClassLoader();
+                }
+            }
             case "getMBeanInfo",
                     "getObjectInstance",
                     "isInstanceOf",
-                    "getClassLoaderFor",
                     "getAttribute",
                     "getAttributes",
                     "addNotificationListener",
@@ -228,14 +233,12 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private static void checkVisible(Client client, ObjectName bean, String operation) throws JMException {
-        if (bean.getDomain().equals(JAVA_DOMAIN)) {
-            if (!canSee(client, bean)
-                    || !"Threading".equals(bean.getKeyProperty("type"))
-                    || !THREAD_OPERATIONS.contains(operation)) {
-                throw accessDenied(client, operation + " of " + bean + " is not allowed over remote JMX");
-            }
-        } else if (!canSee(client, bean)) {
+        if (!canSee(client, bean)) {
             throw new InstanceNotFoundException(bean + " does not exist or is not visible to " + client.name());
+        }
+        if (bean.getDomain().equals(JAVA_DOMAIN)
+                && !("Threading".equals(bean.getKeyProperty("type")) && THREAD_OPERATIONS.contains(operation))) {
+            throw accessDenied(client, operation + " of " + bean + " is not allowed over remote JMX");
         }
     }
 

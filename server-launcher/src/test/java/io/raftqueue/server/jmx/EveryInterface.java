@@ -14,6 +14,7 @@ import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.access.CurrentAccess;
 import io.raftqueue.jmx.NodeBeans;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.rmi.MarshalledObject;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -39,6 +41,7 @@ import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import javax.management.RuntimeMBeanException;
+import javax.management.remote.rmi.RMIJRMPServerImpl;
 import org.jspecify.annotations.Nullable;
 
 /** A node with an access file, and calls to it through HTTP, the Java client, JMX and SQS. */
@@ -148,13 +151,16 @@ final class EveryInterface implements AutoCloseable {
                         : argument instanceof Integer ? "int" : String.class.getName())
                 .toArray(String[]::new);
         try {
-            GuardedBeans.of(
-                            ManagementFactory.getPlatformMBeanServer(),
-                            () -> access,
-                            access.client(tokens.get(client)),
-                            "here")
-                    .invoke(bean, operation, arguments, types);
+            var caller = access.client(tokens.get(client));
+            var rmi = new RMIJRMPServerImpl(0, null, null, Map.of());
+            rmi.setMBeanServer(
+                    GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), () -> access, caller, "here"));
+            // The JDK's connection makes calls of its own before the operation.
+            new GuardedConnection(rmi, client, Map.of(), () -> caller)
+                    .invoke(bean, operation, new MarshalledObject<>(arguments), types, null);
             return Outcome.SERVED;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         } catch (RuntimeException e) {
             return outcome(e);
         }
