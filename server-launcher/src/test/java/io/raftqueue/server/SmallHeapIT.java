@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SmallHeapIT {
     private static final List<byte[]> BATCH = Collections.nCopies(16, new byte[1_000_000]);
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    private static final String SHARE_USED = "has used up its share of this node's heap";
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -111,24 +112,24 @@ class SmallHeapIT {
         assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
     }
 
-    /** A node measures its state periodically, so it may refuse too early just after a burst. */
+    /**
+     * Sends until the queue has used up its share. Two refusals before that are temporary: a node measures its state only
+     * periodically, and near the limit, garbage can fill the heap while the node may not request another collection.
+     */
     private static void fillUntilRefused(RaftQueue<String> queue, int minSize, ThrowingCallable step) {
         await().atMost(Duration.ofMinutes(3))
-                .until(
-                        () -> {
-                            assertRefusedInTime(step);
-                            return queue.size();
-                        },
-                        size -> size > minSize);
+                .until(() -> nextRefusal(step), refusal -> refusal.contains(SHARE_USED) && queue.size() > minSize);
     }
 
-    private static void assertRefusedInTime(ThrowingCallable step) {
-        assertThatThrownBy(() -> {
+    private static String nextRefusal(ThrowingCallable step) {
+        return assertThatThrownBy(() -> {
                     for (int i = 0; i < 10_000; i++) {
                         step.call();
                     }
                 })
                 .isInstanceOf(OverloadedException.class)
-                .hasMessageContaining("has used up its share of this node's heap");
+                .message()
+                .containsAnyOf(SHARE_USED, "nearly full after garbage collection")
+                .actual();
     }
 }
