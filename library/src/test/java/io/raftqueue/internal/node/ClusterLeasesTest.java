@@ -5,22 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
-import io.raftqueue.TestNodes;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,40 +65,6 @@ class ClusterLeasesTest {
                 long now = cluster.node(1).status().commitIndex();
                 return before.getAndSet(now) == now;
             });
-        }
-    }
-
-    @Test
-    @Tag("gate")
-    void leaseExtensionsAreBatched() throws Exception {
-        int workers = 30;
-        Duration lease = Duration.ofSeconds(2);
-        BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
-        CountDownLatch proceed = new CountDownLatch(1);
-        try (RaftNode node = TestNodes.temporary()) {
-            List<Delivery<String>> running = new ArrayList<>();
-            for (int i = 0; i < workers; i++) { // staggered starts
-                RaftQueue<String> queue = node.queue("q" + i, PayloadCodec.string());
-                queue.configure(settings -> settings.lease(lease));
-                queue.subscribe(1, delivery -> {
-                    started.add(delivery);
-                    proceed.await();
-                });
-                queue.send("m");
-                running.add(started.take());
-            }
-            long written = node.status().commitIndex();
-            long watched = System.nanoTime() + 2 * lease.toNanos();
-            await().until(() -> System.nanoTime() - watched > 0);
-            long entries = node.status().commitIndex() - written;
-            try {
-                await().until(() -> running.stream()
-                        .noneMatch(delivery -> delivery.leaseRemaining().isZero()));
-            } finally {
-                proceed.countDown();
-            }
-
-            assertThat(entries).as("for four extensions of each").isLessThan(3L * workers);
         }
     }
 

@@ -20,6 +20,8 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a worker extends, retries, interrupts and gives up: the real worker and node, on a clock that the test advances. */
 @Timeout(180)
@@ -79,6 +81,20 @@ class WorkerTimingTest {
                     .untilAsserted(
                             () -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(600)));
         }
+    }
+
+    /** Commands that are submitted together share log entries, which {@code ClientSessionTest} shows. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 70, 290})
+    void workersExtendAtTheSameTimeWheneverTheyStarted(int startMillis) {
+        queue.configure(settings -> settings.lease(ofSeconds(2)));
+        clock.advance(ofMillis(startMillis));
+        startHandler(WorkerOptions.of(1));
+
+        clock.advanceToDeadlineIn(ofMillis(500 - startMillis));
+        clock.advanceToDeadlineIn(ofMillis(500));
+
+        await().untilAsserted(() -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(1_750)));
     }
 
     @Test
