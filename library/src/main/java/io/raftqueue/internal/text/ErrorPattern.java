@@ -22,6 +22,11 @@ public record ErrorPattern(String id, String text) {
     /** An apostrophe within a word is no quote. */
     private static final Pattern QUOTED = Pattern.compile("(['\"])(?<!\\w.).*?\\1(?!\\w)");
 
+    /** The messages that HotSpot generates, and omits once compiled code has thrown them often. */
+    private static final Pattern JVM_MESSAGE = Pattern.compile("(java\\.lang\\.(?:NullPointerException(?=: Cannot )"
+            + "|ArithmeticException(?=: / by zero)|ArrayIndexOutOfBoundsException(?=: Index )"
+            + "|ClassCastException(?=: class )|ArrayStoreException)): .*?(?= … |$)");
+
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
 
@@ -62,13 +67,16 @@ public record ErrorPattern(String id, String text) {
     }
 
     /**
-     * Returns the pattern that this one shares with all that differ only in quoted text; itself if it has none. One error does
-     * not tell whether such text is a field or a customer, but the number of patterns in the family does.
+     * Returns the pattern that this one shares with all that differ only in quoted text or in a message that the JVM may omit;
+     * itself if it has neither. One error does not tell whether quoted text is a field or a customer, but the number of
+     * patterns in the family does.
      */
     public ErrorPattern family() {
-        return text.indexOf('\'') < 0 && text.indexOf('"') < 0
-                ? this
-                : withText(QUOTED.matcher(text).replaceAll("$1***$1"));
+        String shared = JVM_MESSAGE.matcher(text).replaceAll("$1");
+        if (shared.indexOf('\'') >= 0 || shared.indexOf('"') >= 0) {
+            shared = QUOTED.matcher(shared).replaceAll("$1***$1");
+        }
+        return shared.equals(text) ? this : withText(shared);
     }
 
     /** Whether this is the id of this pattern or of its family. */

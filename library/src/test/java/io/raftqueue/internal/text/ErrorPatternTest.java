@@ -3,6 +3,7 @@ package io.raftqueue.internal.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Settlement;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -48,6 +49,32 @@ class ErrorPatternTest {
                         .map(input -> ErrorPattern.of(format.replace("INPUT", input)))
                         .distinct())
                 .hasSize(1);
+    }
+
+    /** HotSpot omits these messages once the code that throws is compiled, which happens during a long incident. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            NullPointerException           | Cannot invoke "String.length()" because "name" is null
+            ArithmeticException            | / by zero
+            ArrayIndexOutOfBoundsException | Index 7 out of bounds for length 2
+            ArrayStoreException            | java.lang.Integer
+            ClassCastException             | class Order cannot be cast to class Bill (in module of loader 'app')
+            """)
+    void anExceptionWhoseMessageTheJvmOmittedIsTheFamilyOfThoseWithIt(String type, String message) {
+        for (String format : List.of("CAUSE", "cannot bill 7\nCaused by: CAUSE", "Wrapper: CAUSE\nCaused by: CAUSE")) {
+            ErrorPattern omitted = ErrorPattern.of(format.replace("CAUSE", "java.lang." + type));
+            ErrorPattern whole = ErrorPattern.of(format.replace("CAUSE", "java.lang." + type + ": " + message));
+
+            assertThat(whole).isNotEqualTo(omitted);
+            assertThat(whole.family()).isEqualTo(omitted);
+        }
+    }
+
+    @Test
+    void aMessageOfTheApplicationStaysInTheFamily() {
+        ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: customer is required");
+
+        assertThat(pattern.family()).isEqualTo(pattern);
     }
 
     /** Otherwise, deleting the messages that can never succeed also deletes those that only need a retry. */
