@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -23,9 +24,11 @@ public record ErrorPattern(String id, String text) {
     private static final Pattern QUOTED = Pattern.compile("(['\"])(?<!\\w.).*?\\1(?!\\w)");
 
     /** The messages that HotSpot generates, and omits once compiled code has thrown them often. */
-    private static final Pattern JVM_MESSAGE = Pattern.compile("(java\\.lang\\.(?:NullPointerException(?=: Cannot )"
+    private static final Pattern JVM_MESSAGE = Pattern.compile("(java\\.lang\\.(?:NullPointerException(?=: Cannot "
+            + "(?:(?:invoke|read field|assign field) \"|(?:load from|store to) \\S+ array|read the array length"
+            + "|throw exception|(?:enter|exit) synchronized block|[a-z/ ]{0,30}(?:…$|… … )))"
             + "|ArithmeticException(?=: / by zero)|ArrayIndexOutOfBoundsException(?=: Index )"
-            + "|ClassCastException(?=: class )|ArrayStoreException)): .*?(?= … |$)");
+            + "|ClassCastException(?=: class )|ArrayStoreException)): (.*?)(?= … |$)");
 
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
@@ -72,7 +75,14 @@ public record ErrorPattern(String id, String text) {
      * patterns in the family does.
      */
     public ErrorPattern family() {
-        String shared = JVM_MESSAGE.matcher(text).replaceAll("$1");
+        Matcher message = JVM_MESSAGE.matcher(text);
+        String shared = message.replaceAll("$1");
+        message.reset();
+        while (message.find()) {
+            // A wrapper that copies an omitted message has none itself, and one that appends it ends in "null".
+            shared = shared.replace("Exception: " + message.group(2) + " … ", "Exception … ")
+                    .replace(" " + message.group(2) + " … ", " null … ");
+        }
         if (shared.indexOf('\'') >= 0 || shared.indexOf('"') >= 0) {
             shared = QUOTED.matcher(shared).replaceAll("$1***$1");
         }

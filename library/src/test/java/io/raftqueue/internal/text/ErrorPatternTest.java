@@ -1,6 +1,7 @@
 package io.raftqueue.internal.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftqueue.Settlement;
 import java.util.List;
@@ -68,6 +69,32 @@ class ErrorPatternTest {
             assertThat(whole).isNotEqualTo(omitted);
             assertThat(whole.family()).isEqualTo(omitted);
         }
+    }
+
+    @Test
+    void aWrapperThatCopiesTheMessageOfTheJvmHasTheSameFamily() {
+        Throwable whole = nullDereference();
+        Throwable omitted = new NullPointerException();
+
+        assertThat(wrapped("cannot bill: " + whole.getMessage(), whole).family())
+                .isEqualTo(wrapped("cannot bill: " + omitted.getMessage(), omitted));
+        assertThat(wrapped(whole.getMessage(), whole).family()).isEqualTo(wrapped(omitted.getMessage(), omitted));
+    }
+
+    @Test
+    void aMessageThatOnlyStartsLikeOneOfTheJvmStaysInTheFamily() {
+        ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: Cannot bill without a customer");
+
+        assertThat(pattern.family()).isEqualTo(pattern);
+    }
+
+    private static Throwable nullDereference() {
+        String[] names = new String[1];
+        return catchThrowable(() -> assertThat(names[0].length()).isZero());
+    }
+
+    private static ErrorPattern wrapped(String message, Throwable cause) {
+        return ErrorPattern.of(ErrorText.of(new IllegalStateException(message, cause)));
     }
 
     @Test
