@@ -28,7 +28,7 @@ public record ErrorPattern(String id, String text) {
             + "(?:(?:invoke|read field|assign field) \"|(?:load from|store to) \\S+ array|read the array length"
             + "|throw exception|(?:enter|exit) synchronized block|[a-z/ ]{0,30}(?:…$|… … )))"
             + "|ArithmeticException(?=: / by zero)|ArrayIndexOutOfBoundsException(?=: Index )"
-            + "|ClassCastException(?=: class )|ArrayStoreException)): (.*?)(?= … |$)");
+            + "|ClassCastException(?=: class )|ArrayStoreException)): (.+?)(?= … |$)");
 
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
@@ -79,9 +79,9 @@ public record ErrorPattern(String id, String text) {
         String shared = message.replaceAll("$1");
         message.reset();
         while (message.find()) {
-            // A wrapper that copies an omitted message has none itself, and one that appends it ends in "null".
+            // A wrapper that copies an omitted message has none itself, and one that embeds it has "null" there.
             shared = shared.replace("Exception: " + message.group(2) + " … ", "Exception … ")
-                    .replace(" " + message.group(2) + " … ", " null … ");
+                    .replace(message.group(2), "null");
         }
         if (shared.indexOf('\'') >= 0 || shared.indexOf('"') >= 0) {
             shared = QUOTED.matcher(shared).replaceAll("$1***$1");

@@ -76,14 +76,17 @@ class ErrorPatternTest {
         Throwable whole = nullDereference();
         Throwable omitted = new NullPointerException();
 
-        assertThat(wrapped("cannot bill: " + whole.getMessage(), whole).family())
-                .isEqualTo(wrapped("cannot bill: " + omitted.getMessage(), omitted));
+        for (String format : List.of("cannot bill: %s", "cannot bill (%s), order 7", "%s, for order 7")) {
+            assertThat(wrapped(format.formatted(whole.getMessage()), whole).family())
+                    .isEqualTo(wrapped(format.formatted(omitted.getMessage()), omitted));
+        }
         assertThat(wrapped(whole.getMessage(), whole).family()).isEqualTo(wrapped(omitted.getMessage(), omitted));
     }
 
-    @Test
-    void aMessageThatOnlyStartsLikeOneOfTheJvmStaysInTheFamily() {
-        ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: Cannot bill without a customer");
+    @ParameterizedTest
+    @ValueSource(strings = {"customer is required", "Cannot bill without a customer"})
+    void aMessageOfTheApplicationStaysInTheFamily(String message) {
+        ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: " + message);
 
         assertThat(pattern.family()).isEqualTo(pattern);
     }
@@ -95,13 +98,6 @@ class ErrorPatternTest {
 
     private static ErrorPattern wrapped(String message, Throwable cause) {
         return ErrorPattern.of(ErrorText.of(new IllegalStateException(message, cause)));
-    }
-
-    @Test
-    void aMessageOfTheApplicationStaysInTheFamily() {
-        ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: customer is required");
-
-        assertThat(pattern.family()).isEqualTo(pattern);
     }
 
     /** Otherwise, deleting the messages that can never succeed also deletes those that only need a retry. */
