@@ -100,7 +100,10 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long getDeadMoved() {
-        return stat(stats -> MovedDeadLetters.count(stats, node));
+        return stat(stats -> {
+            CurrentCaller.authorize(Operation.BROWSE, name, stats.settings().deadLetterQueue());
+            return MovedDeadLetters.count(stats, node);
+        });
     }
 
     @Override

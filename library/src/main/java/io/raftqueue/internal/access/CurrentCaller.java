@@ -3,7 +3,7 @@ package io.raftqueue.internal.access;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remote client on whose behalf this thread runs an MBean operation. JMX has no parameter for it, and only the operation
+ * The remote client on whose behalf this thread calls an MBean. JMX has no parameter for it, and only the MBean
  * knows which dead-letter queue it is about to use.
  */
 public final class CurrentCaller {

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,6 +53,9 @@ final class GuardedBeans implements InvocationHandler {
     private final Client authenticated;
     private final String from;
 
+    /** JConsole keeps polling after a refusal, so a connection's revocation is audited once. */
+    private final AtomicBoolean revocationAudited = new AtomicBoolean();
+
     private GuardedBeans(MBeanServer beans, Supplier<AccessList> access, Client authenticated, String from) {
         this.beans = beans;
         this.access = access;
@@ -75,7 +79,11 @@ final class GuardedBeans implements InvocationHandler {
         Object[] args = arguments == null ? new Object[0] : arguments;
         Client client = access.get().lookUp(authenticated);
         if (client == null) {
-            throw new SecurityException("the token of " + authenticated.name() + " was revoked");
+            String reason = "the token of " + authenticated.name() + " was revoked";
+            if (!revocationAudited.getAndSet(true)) {
+                Audit.log(authenticated.name(), from, "JMX refused: " + reason);
+            }
+            throw new SecurityException(reason);
         }
         switch (method.getName()) {
             case "getDefaultDomain", "getClassLoaderRepository" -> {} // the JDK needs the second one to load arguments
@@ -119,13 +127,21 @@ final class GuardedBeans implements InvocationHandler {
                 if (args.length > 1 && args[1] instanceof ObjectName) {
                     throw accessDenied(client, "an MBean cannot be a listener");
                 }
+                return callAs(caller(client, queue((ObjectName) args[0]), method.getName()), () -> call(method, args));
             }
             case "invoke" -> {
                 return invokeOperation(
                         client, (ObjectName) args[0], String.valueOf(args[1]), (Object[]) args[2], (String[]) args[3]);
             }
-            default -> throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
+            default -> {
+                audit(method.getName(), args.length == 0 ? null : args[0], List.of(), true);
+                throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
+            }
         }
+        return call(method, args);
+    }
+
+    private @Nullable Object call(Method method, Object[] args) throws Throwable {
         try {
             return method.invoke(beans, args);
         } catch (InvocationTargetException e) {
@@ -185,46 +201,52 @@ final class GuardedBeans implements InvocationHandler {
 
     private @Nullable Object invokeOperation(
             Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
-            throws JMException {
-        List<String> texts = arguments == null
-                ? List.of()
-                : Stream.of(arguments).map(String::valueOf).toList();
-        String action = Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
+            throws Throwable {
+        List<?> values = arguments == null ? List.of() : Arrays.asList(arguments);
+        String queue = queue(bean);
+        boolean changes;
         try {
             checkVisible(client, bean, operation);
+            changes = !isReadOnly(bean, operation);
+            if (changes) {
+                boolean namesQueue = operation.equals("deleteQueue") && values.size() == 1;
+                authorizeChange(client, namesQueue ? String.valueOf(values.get(0)) : queue, operation);
+            }
         } catch (SecurityException | InstanceNotFoundException denied) {
-            Audit.log(client.name(), from, action + " refused");
+            audit(operation, bean, values, true);
             throw denied;
         }
-        boolean changes = !isReadOnly(bean, operation);
-        // An operation on a queue may still refuse the client for a second queue. One on the node may end the process.
-        boolean auditAfterwards = changes && queue(bean) != null;
+        if (changes && queue == null) {
+            audit(operation, bean, values, false); // now, because an operation on the node may end the process
+        }
+        boolean refused = false;
         try {
-            if (changes) {
-                boolean namesQueue = operation.equals("deleteQueue") && texts.size() == 1;
-                authorizeChange(client, namesQueue ? texts.get(0) : queue(bean), operation);
-                if (!auditAfterwards) {
-                    Audit.log(client.name(), from, action);
-                }
-            }
-            return invokeAs(client, bean, operation, arguments, types);
-        } catch (SecurityException denied) {
-            auditAfterwards = true;
-            action += " refused";
-            throw denied;
+            return callAs(caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
+        } catch (SecurityException deniedForSecondQueue) {
+            refused = true;
+            throw deniedForSecondQueue;
         } finally {
-            if (auditAfterwards) {
-                Audit.log(client.name(), from, action);
+            if (refused || (changes && queue != null)) {
+                audit(operation, bean, values, refused);
             }
         }
     }
 
-    private @Nullable Object invokeAs(
-            Client client, ObjectName bean, String operation, Object @Nullable [] arguments, String @Nullable [] types)
-            throws JMException {
-        CurrentCaller.set(caller(client, queue(bean), operation));
+    private void audit(String operation, @Nullable Object subject, List<?> arguments, boolean refused) {
+        String action = "JMX " + operation + " of " + subject + (arguments.isEmpty() ? "" : " with " + arguments);
+        Audit.log(authenticated.name(), from, Audit.shortened(action) + (refused ? " refused" : ""));
+    }
+
+    private interface BeanCall {
+        @Nullable
+        Object run() throws Throwable;
+    }
+
+    /** Lets the MBean authorize the caller for a second queue. */
+    private static @Nullable Object callAs(Operation.Caller caller, BeanCall call) throws Throwable {
+        CurrentCaller.set(caller);
         try {
-            return beans.invoke(bean, operation, arguments, types);
+            return call.run();
         } catch (RuntimeMBeanException e) {
             throw e.getCause() instanceof SecurityException denied ? denied : e;
         } finally {

@@ -37,10 +37,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import javax.management.RuntimeMBeanException;
+import javax.management.remote.rmi.RMIConnection;
 import javax.management.remote.rmi.RMIJRMPServerImpl;
 import org.jspecify.annotations.Nullable;
 
@@ -58,9 +60,9 @@ final class EveryInterface implements AutoCloseable {
     }
 
     final RaftNode node;
+    final AccessList access;
     private final HttpAdapter http;
     private final NodeBeans beans;
-    private final AccessList access;
     private final Map<String, String> tokens = new LinkedHashMap<>();
     private final Map<String, RaftQueueClient> clients = new LinkedHashMap<>();
 
@@ -151,19 +153,25 @@ final class EveryInterface implements AutoCloseable {
                         : argument instanceof Integer ? "int" : String.class.getName())
                 .toArray(String[]::new);
         try {
-            var caller = access.client(tokens.get(client));
-            var rmi = new RMIJRMPServerImpl(0, null, null, Map.of());
-            rmi.setMBeanServer(
-                    GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), () -> access, caller, "here"));
-            // The JDK's connection makes calls of its own before the operation.
-            new GuardedConnection(rmi, client, Map.of(), () -> caller)
-                    .invoke(bean, operation, new MarshalledObject<>(arguments), types, null);
+            connect(client).invoke(bean, operation, new MarshalledObject<>(arguments), types, null);
             return Outcome.SERVED;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (RuntimeException e) {
             return outcome(e);
         }
+    }
+
+    RMIConnection connect(String client) throws IOException {
+        return connect(client, () -> access);
+    }
+
+    /** Returns the JDK's end of a JMX connection, which makes calls of its own before each of the client's. */
+    RMIConnection connect(String client, Supplier<AccessList> current) throws IOException {
+        var caller = access.client(tokens.get(client));
+        var rmi = new RMIJRMPServerImpl(0, null, null, Map.of());
+        rmi.setMBeanServer(GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), current, caller, "here"));
+        return new GuardedConnection(rmi, client, Map.of(), () -> current.get().lookUp(caller));
     }
 
     private static Outcome outcome(RuntimeException thrown) {

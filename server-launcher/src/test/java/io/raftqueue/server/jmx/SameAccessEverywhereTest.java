@@ -13,13 +13,17 @@ import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.access.CurrentAccess;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.server.jmx.EveryInterface.Outcome;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.rmi.MarshalledObject;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -28,11 +32,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.management.Attribute;
 import javax.management.InstanceNotFoundException;
 import javax.management.MBeanOperationInfo;
 import javax.management.ObjectName;
@@ -602,6 +608,66 @@ class SameAccessEverywhereTest {
             assertThat(server.http("shop", "POST " + path + route)).isEqualTo(Outcome.DENIED);
         }
         assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll");
+    }
+
+    @Test
+    void theJmxCountOfMovedDeadLettersNeedsTheRoleForBothQueues() throws Exception {
+        var subject = new Subject();
+        subject.moveDeadLetterTo("hr-" + subject.name);
+        var bean = server.bean(subject.name);
+        var restricted = server.connect("shop-only");
+
+        assertThatThrownBy(() -> restricted.getAttribute(bean, "DeadMoved", null))
+                .isInstanceOf(SecurityException.class)
+                .hasMessageContaining("needs role browse for queue hr-");
+        assertThat(restricted.getAttributes(bean, new String[] {"DeadMoved", "Dead"}, null))
+                .containsExactly(new Attribute("Dead", 0L));
+        await().atMost(WAIT)
+                .untilAsserted(() -> assertThat(server.connect("reader").getAttribute(bean, "DeadMoved", null))
+                        .isEqualTo(1L));
+    }
+
+    @Test
+    void aRefusedChangeOfAnAttributeOrOfTheMBeansHasOneAuditLine() throws Exception {
+        var memory = ObjectName.getInstance("java.lang:type=Memory");
+        var connection = server.connect("ops");
+
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            var verbose = new MarshalledObject<>(new Attribute("Verbose", true));
+            assertThatThrownBy(() -> connection.setAttribute(memory, verbose, null))
+                    .isInstanceOf(SecurityException.class);
+            assertThatThrownBy(() -> connection.unregisterMBean(memory, null)).isInstanceOf(SecurityException.class);
+
+            assertThat(audit.drain())
+                    .filteredOn(line -> line.contains("JMX"))
+                    .satisfiesExactly(
+                            line -> assertThat(line).endsWith("JMX setAttribute of java.lang:type=Memory refused"),
+                            line -> assertThat(line).endsWith("JMX unregisterMBean of java.lang:type=Memory refused"));
+        }
+    }
+
+    /** JConsole keeps polling, which must not flood the log. */
+    @Test
+    void aJmxConnectionWhoseTokenWasRevokedHasOneAuditLine(@TempDir Path directory) throws Exception {
+        Path file = Files.createFile(directory.resolve("access.txt"));
+        AccessFile.addToken(file, "successor", List.of("admin"));
+        var bean = server.bean("payroll");
+        var current = new AtomicReference<>(server.access);
+        var connection = server.connect("ops", current::get);
+        current.set(new CurrentAccess(file).list());
+
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            for (int poll = 0; poll < 3; poll++) {
+                assertThatThrownBy(() -> connection.getAttribute(bean, "Dead", null))
+                        .isInstanceOf(SecurityException.class);
+            }
+
+            assertThat(audit.drain())
+                    .filteredOn(line -> line.contains("JMX"))
+                    .singleElement()
+                    .asString()
+                    .endsWith("ops from here: JMX refused: the token of ops was revoked");
+        }
     }
 
     @Test
