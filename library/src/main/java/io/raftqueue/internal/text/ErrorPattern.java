@@ -4,16 +4,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * What the errors of one kind have in common: their text without stack frames, numbers and ids.
  *
- * @param id a hash of the text, so every node computes the same one
+ * @param id a hash of the texts, so every node computes the same one
+ * @param withoutJvmMessage the text that the error has once the JVM {@linkplain JvmMessages omits its message}
  */
-public record ErrorPattern(String id, String text) {
+public record ErrorPattern(String id, String text, String withoutJvmMessage) {
     public static final Pattern ID = Pattern.compile("[0-9a-f]{12}");
 
     private static final int MAX_LINE_LENGTH = 200;
@@ -22,13 +22,6 @@ public record ErrorPattern(String id, String text) {
 
     /** An apostrophe within a word is no quote. */
     private static final Pattern QUOTED = Pattern.compile("(['\"])(?<!\\w.).*?\\1(?!\\w)");
-
-    /** The messages that HotSpot generates, and omits once compiled code has thrown them often. */
-    private static final Pattern JVM_MESSAGE = Pattern.compile("(java\\.lang\\.(?:NullPointerException(?=: Cannot "
-            + "(?:(?:invoke|read field|assign field) \"|(?:load from|store to) \\S+ array|read the array length"
-            + "|throw exception|(?:enter|exit) synchronized block|[a-z/ ]{0,30}(?:…$|… … )))"
-            + "|ArithmeticException(?=: / by zero)|ArrayIndexOutOfBoundsException(?=: Index )"
-            + "|ClassCastException(?=: class )|ArrayStoreException)): (.+?)(?= … |$)");
 
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
@@ -66,7 +59,10 @@ public record ErrorPattern(String id, String text) {
     }
 
     public static ErrorPattern of(String error) {
-        return withText(mask(summary(error, ErrorPattern::maskInputs)));
+        List<String> lines = keyLines(error);
+        List<String> omitted = JvmMessages.omit(lines); // before the lines are shortened, which would cut it
+        String text = mask(join(lines, ErrorPattern::maskInputs));
+        return withTexts(text, omitted.equals(lines) ? text : mask(join(omitted, ErrorPattern::maskInputs)));
     }
 
     /**
@@ -75,18 +71,11 @@ public record ErrorPattern(String id, String text) {
      * patterns in the family does.
      */
     public ErrorPattern family() {
-        Matcher message = JVM_MESSAGE.matcher(text);
-        String shared = message.replaceAll("$1");
-        message.reset();
-        while (message.find()) {
-            // A wrapper that copies an omitted message has none itself, and one that embeds it has "null" there.
-            shared = shared.replace("Exception: " + message.group(2) + " … ", "Exception … ")
-                    .replace(message.group(2), "null");
-        }
+        String shared = withoutJvmMessage;
         if (shared.indexOf('\'') >= 0 || shared.indexOf('"') >= 0) {
             shared = QUOTED.matcher(shared).replaceAll("$1***$1");
         }
-        return shared.equals(text) ? this : withText(shared);
+        return shared.equals(text) ? this : withTexts(shared, shared);
     }
 
     /** Whether this is the id of this pattern or of its family. */
@@ -94,24 +83,26 @@ public record ErrorPattern(String id, String text) {
         return id.equals(selectedId) || family().id.equals(selectedId);
     }
 
-    private static ErrorPattern withText(String text) {
+    private static ErrorPattern withTexts(String text, String withoutJvmMessage) {
+        String hashed = withoutJvmMessage.equals(text) ? text : text + '\n' + withoutJvmMessage;
         String hash =
-                UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
-        return new ErrorPattern(hash.substring(hash.length() - 12), text);
+                UUID.nameUUIDFromBytes(hashed.getBytes(StandardCharsets.UTF_8)).toString();
+        return new ErrorPattern(hash.substring(hash.length() - 12), text, withoutJvmMessage);
     }
 
     /** Returns an error as one line, which includes its root cause. */
     public static String summary(String error) {
-        return summary(error, UnaryOperator.identity());
+        return join(keyLines(error), UnaryOperator.identity());
     }
 
-    private static String summary(String error, UnaryOperator<String> eachLine) {
+    private static List<String> keyLines(String error) {
         // Earlier releases cut a long Java stack trace at a place that depends on the length of the ids in it.
         boolean cut = error.length() >= ErrorText.MAX_LENGTH && error.contains("\n\tat ");
-        return ErrorText.keyLines(cut ? error.substring(0, error.lastIndexOf('\n')) : error).stream()
-                .map(eachLine)
-                .map(ErrorPattern::shorten)
-                .collect(Collectors.joining(" … "));
+        return ErrorText.keyLines(cut ? error.substring(0, error.lastIndexOf('\n')) : error);
+    }
+
+    private static String join(List<String> lines, UnaryOperator<String> eachLine) {
+        return lines.stream().map(eachLine).map(ErrorPattern::shorten).collect(Collectors.joining(" … "));
     }
 
     private static String maskInputs(String line) {

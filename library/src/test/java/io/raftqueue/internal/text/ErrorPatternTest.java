@@ -1,12 +1,16 @@
 package io.raftqueue.internal.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftqueue.Settlement;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,35 +56,71 @@ class ErrorPatternTest {
                 .hasSize(1);
     }
 
-    /** HotSpot omits these messages once the code that throws is compiled, which happens during a long incident. */
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            NullPointerException           | Cannot invoke "String.length()" because "name" is null
-            ArithmeticException            | / by zero
-            ArrayIndexOutOfBoundsException | Index 7 out of bounds for length 2
-            ArrayStoreException            | java.lang.Integer
-            ClassCastException             | class Order cannot be cast to class Bill (in module of loader 'app')
-            """)
-    void anExceptionWhoseMessageTheJvmOmittedIsTheFamilyOfThoseWithIt(String type, String message) {
-        for (String format : List.of("CAUSE", "cannot bill 7\nCaused by: CAUSE", "Wrapper: CAUSE\nCaused by: CAUSE")) {
-            ErrorPattern omitted = ErrorPattern.of(format.replace("CAUSE", "java.lang." + type));
-            ErrorPattern whole = ErrorPattern.of(format.replace("CAUSE", "java.lang." + type + ": " + message));
+    /** Exceptions whose messages HotSpot omits once the code that throws is compiled, as during a long incident. */
+    static Stream<Throwable> thrownByTheJvm() {
+        String[] names = new String[1];
+        Object[] objects = names;
+        int[][] rows = new int[1][];
+        Map<String, ConcurrentSkipListMap<String, String>> nested = new ConcurrentSkipListMap<>();
+        Object map = nested;
+        return Stream.<ThrowingCallable>of(
+                        () -> assertThat(names[0].length()).isZero(),
+                        () -> assertThat(nested.get("a").descendingKeySet()).isEmpty(),
+                        () -> assertThat(rows[0][0]).isZero(),
+                        () -> assertThat(rows[0].length).isZero(),
+                        () -> assertThat(1 / nested.size()).isZero(),
+                        () -> assertThat(names[nested.size() - 1]).isNull(),
+                        () -> objects[0] = 1,
+                        () -> objects[0] = new OrderV2(),
+                        () -> assertThat((ErrorPattern) map).isNull())
+                .map(Assertions::catchThrowable);
+    }
 
-            assertThat(whole).isNotEqualTo(omitted);
-            assertThat(whole.family()).isEqualTo(omitted);
+    /** Its name is masked like a number. */
+    private static final class OrderV2 {}
+
+    @ParameterizedTest
+    @MethodSource("thrownByTheJvm")
+    void anExceptionWhoseMessageTheJvmOmittedIsTheFamilyOfThoseWithIt(Throwable whole) throws Exception {
+        Throwable omitted = whole.getClass().getConstructor().newInstance();
+        List<UnaryOperator<Throwable>> wrappers = List.of(
+                cause -> cause,
+                RuntimeException::new,
+                cause -> new IllegalStateException("java.lang.IntegerParser failed for order 7", cause),
+                cause -> new IllegalStateException(cause.getMessage(), cause),
+                cause -> new IllegalStateException("cannot bill the customer: " + cause.getMessage(), cause),
+                cause -> new IllegalStateException("cannot bill (" + cause.getMessage() + "), order 7", cause),
+                cause -> new IllegalStateException(cause.getMessage() + ", for order 7", cause),
+                cause -> new IllegalStateException("cannot bill (" + cause + "), order 7", cause));
+
+        for (UnaryOperator<Throwable> wrapper : wrappers) {
+            ErrorPattern withMessage = ErrorPattern.of(ErrorText.of(wrapper.apply(whole)));
+            ErrorPattern without = ErrorPattern.of(ErrorText.of(wrapper.apply(omitted)));
+
+            assertThat(withMessage).isNotEqualTo(without);
+            assertThat(withMessage.family()).isEqualTo(without);
         }
     }
 
     @Test
-    void aWrapperThatCopiesTheMessageOfTheJvmHasTheSameFamily() {
-        Throwable whole = nullDereference();
-        Throwable omitted = new NullPointerException();
+    void textAfterAMessageOfTheJvmTellsFamiliesApart() {
+        String failure = "lookup failed: java.lang.ArithmeticException";
 
-        for (String format : List.of("cannot bill: %s", "cannot bill (%s), order 7", "%s, for order 7")) {
-            assertThat(wrapped(format.formatted(whole.getMessage()), whole).family())
-                    .isEqualTo(wrapped(format.formatted(omitted.getMessage()), omitted));
-        }
-        assertThat(wrapped(whole.getMessage(), whole).family()).isEqualTo(wrapped(omitted.getMessage(), omitted));
+        assertThat(Stream.of("", ": / by zero; fallback: HTTP 503", ": / by zero; fallback: no such customer")
+                        .map(rest -> ErrorPattern.of(failure + rest).family()))
+                .doesNotHaveDuplicates();
+    }
+
+    /** A page of groups names one family for each, and a redrive selects by it. */
+    @Test
+    void errorsOfDifferentFamiliesHaveDifferentIdsAlthoughTheirTextsAreCutAlike() {
+        String start = "java.lang.NullPointerException: Cannot invoke \"" + "a.".repeat(200) + "b()\"";
+        ErrorPattern retry = ErrorPattern.of(start + "; will retry");
+        ErrorPattern giveUp = ErrorPattern.of(start + "; giving up");
+
+        assertThat(retry.text()).isEqualTo(giveUp.text());
+        assertThat(retry.family()).isNotEqualTo(giveUp.family());
+        assertThat(retry.id()).isNotEqualTo(giveUp.id());
     }
 
     @ParameterizedTest
@@ -89,15 +129,6 @@ class ErrorPatternTest {
         ErrorPattern pattern = ErrorPattern.of("java.lang.NullPointerException: " + message);
 
         assertThat(pattern.family()).isEqualTo(pattern);
-    }
-
-    private static Throwable nullDereference() {
-        String[] names = new String[1];
-        return catchThrowable(() -> assertThat(names[0].length()).isZero());
-    }
-
-    private static ErrorPattern wrapped(String message, Throwable cause) {
-        return ErrorPattern.of(ErrorText.of(new IllegalStateException(message, cause)));
     }
 
     /** Otherwise, deleting the messages that can never succeed also deletes those that only need a retry. */
