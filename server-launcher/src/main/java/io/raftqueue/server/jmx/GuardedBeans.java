@@ -134,7 +134,8 @@ final class GuardedBeans implements InvocationHandler {
                         client, (ObjectName) args[0], String.valueOf(args[1]), (Object[]) args[2], (String[]) args[3]);
             }
             default -> {
-                audit(method.getName(), args.length == 0 ? null : args[0], List.of(), true);
+                List<?> rest = Stream.of(args).skip(1).toList();
+                audit(method.getName(), args.length == 0 ? null : args[0], rest, Outcome.REFUSED);
                 throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
             }
         }
@@ -213,28 +214,46 @@ final class GuardedBeans implements InvocationHandler {
                 authorizeChange(client, namesQueue ? String.valueOf(values.get(0)) : queue, operation);
             }
         } catch (SecurityException | InstanceNotFoundException denied) {
-            audit(operation, bean, values, true);
+            audit(operation, bean, values, Outcome.REFUSED);
             throw denied;
         }
-        if (changes && queue == null) {
-            audit(operation, bean, values, false); // now, because an operation on the node may end the process
+        boolean auditFirst = changes && queue == null; // an operation on the node may end the process
+        if (auditFirst) {
+            audit(operation, bean, values, Outcome.ALLOWED);
         }
-        boolean refused = false;
+        Object result;
         try {
-            return callAs(caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
+            result = callAs(caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
         } catch (SecurityException deniedForSecondQueue) {
-            refused = true;
+            audit(operation, bean, values, Outcome.REFUSED);
             throw deniedForSecondQueue;
-        } finally {
-            if (refused || (changes && queue != null)) {
-                audit(operation, bean, values, refused);
+        } catch (Throwable failure) {
+            if (changes) {
+                audit(operation, bean, values, Outcome.FAILED);
             }
+            throw failure;
+        }
+        if (changes && !auditFirst) {
+            audit(operation, bean, values, Outcome.ALLOWED);
+        }
+        return result;
+    }
+
+    private enum Outcome {
+        ALLOWED(""),
+        REFUSED(" refused"),
+        FAILED(" failed");
+
+        private final String suffix;
+
+        Outcome(String suffix) {
+            this.suffix = suffix;
         }
     }
 
-    private void audit(String operation, @Nullable Object subject, List<?> arguments, boolean refused) {
+    private void audit(String operation, @Nullable Object subject, List<?> arguments, Outcome outcome) {
         String action = "JMX " + operation + " of " + subject + (arguments.isEmpty() ? "" : " with " + arguments);
-        Audit.log(authenticated.name(), from, Audit.shortened(action) + (refused ? " refused" : ""));
+        Audit.log(authenticated.name(), from, Audit.shortened(action) + outcome.suffix);
     }
 
     private interface BeanCall {

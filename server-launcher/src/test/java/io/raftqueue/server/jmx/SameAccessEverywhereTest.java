@@ -641,8 +641,28 @@ class SameAccessEverywhereTest {
             assertThat(audit.drain())
                     .filteredOn(line -> line.contains("JMX"))
                     .satisfiesExactly(
-                            line -> assertThat(line).endsWith("JMX setAttribute of java.lang:type=Memory refused"),
+                            line -> assertThat(line)
+                                    .endsWith(
+                                            "JMX setAttribute of java.lang:type=Memory with [Verbose = true] refused"),
                             line -> assertThat(line).endsWith("JMX unregisterMBean of java.lang:type=Memory refused"));
+        }
+    }
+
+    @Test
+    void theAuditLogSaysThatAJmxOperationFailed() throws Exception {
+        var bean = server.bean(new Subject().name);
+
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            server.jmx("ops", bean, "changeSetting", "deadLetterQueue", "missing");
+            server.jmx("ops", bean, "browse", 0);
+            server.jmx("ops", server.bean(null), "deleteQueue", "no name");
+
+            assertThat(audit.drain())
+                    .filteredOn(line -> line.contains("JMX"))
+                    .satisfiesExactly(
+                            line -> assertThat(line).endsWith("with [deadLetterQueue, missing] failed"),
+                            line -> assertThat(line).endsWith("with [no name]"),
+                            line -> assertThat(line).endsWith("with [no name] failed"));
         }
     }
 
