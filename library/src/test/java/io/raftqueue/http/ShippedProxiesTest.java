@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.simulation.FreePorts;
@@ -132,6 +133,27 @@ class ShippedProxiesTest {
             assertThat(send("order 1")).isEqualTo(201);
             assertThat(receiver.read().text()).contains("order 1");
         }
+    }
+
+    /** A worker reports its error in the query, which both programs limit to a few kilobytes by default. */
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void longStackTraceIsAccepted(String file) throws IOException {
+        start(file);
+        assertThat(send("order 1")).isEqualTo(201);
+        String receipt = node.queue("orders", PayloadCodec.string())
+                .leaseAsync(1, TIMEOUT, Duration.ofHours(1))
+                .join()
+                .iterator()
+                .next()
+                .receipt();
+        String trace = "failed%0A" + "%09at+a.B.c(B.java:1)%0A".repeat(3_000) + "Caused+by:+timeout";
+
+        RawHttp.once(address, "POST /queues/orders/deliveries/" + receipt + "/nack?delay=1h&error=" + trace, "");
+
+        assertThat(RawHttp.once(address, "GET /queues/orders/messages?state=delayed", null)
+                        .text())
+                .contains("Caused by: timeout");
     }
 
     @ParameterizedTest
