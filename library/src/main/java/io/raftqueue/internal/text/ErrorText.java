@@ -26,7 +26,10 @@ public final class ErrorText {
     private static final String OMITTED_TEXT = "...";
     private static final String TRACEBACK = "Traceback (most recent call last):";
 
-    private static final Pattern CAUSE = Pattern.compile("Caused by: |\\s*(?:\\[cause]: |cause: |---> )");
+    /** Node.js only indents the members of an {@code AggregateError}. */
+    private static final Pattern CAUSE = Pattern.compile(
+            "Caused by: |\\s*+(?:\\[cause]: |cause: |---> )| ++\\[?(?:[A-Z]\\w*)?Error(?: \\[\\w+])?: ");
+
     private static final Pattern FRAME = Pattern.compile("\\s|at |#\\d");
     private static final Pattern DECORATION = Pattern.compile("Stack trace:|Node\\.js v|(?:}|\\.\\.\\.)$");
     private static final Pattern EXCEPTION_GROUP_MARGIN = Pattern.compile("^ +\\| ");

@@ -208,6 +208,7 @@ class ErrorPatternTest {
                 "  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: unhandled errors\n"
                         + "  +-+---- 1 ----\n    | Traceback (most recent call last):\nFRAMES\n    | CAUSE\n    +----",
                 node,
+                "[AggregateError: All promises were rejected] {\n  [errors]: [\n    CAUSE\nFRAMES\n  ]\n}",
                 "exit status 1: /app/ship.js:5\nthrow failure;\n^\n\n" + node + "\nNode.js v20.19.0");
     }
 
