@@ -34,9 +34,10 @@ final class Scan {
         return scanned;
     }
 
-    /** Reads the next part. */
+    /** Reads the next part. Later parts are retried, because one lost response would otherwise discard all earlier ones. */
     NodeClient.Response get(String parameters) throws InterruptedException {
-        return execute(client.get(nextPath() + parameters));
+        ClusterClient reader = started ? client.retryingFor(QueueClient.RETRY_TIMEOUT) : client;
+        return execute(reader.get(nextPath() + parameters));
     }
 
     /** Passes up to {@code max} matches of a search to the action, in pages that are not empty. Returns their number. */
