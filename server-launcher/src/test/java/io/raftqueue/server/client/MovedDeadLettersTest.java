@@ -92,6 +92,36 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
         assertThat(run("search", name, "host1", "--moved").lines()).hasSize(1);
     }
 
+    /** That is the id which its sender and its worker have logged. */
+    @Test
+    void oneIsFoundByItsIdInTheSource() {
+        String text = name + " " + queue.send("c") + " ";
+        queue.leaseAsync(WAIT).join().reject("no");
+        await().atMost(WAIT).until(() -> parked.size() == 5);
+
+        CommandRun lookup = run("search", name, "--id=" + text.split(" ")[1]);
+
+        assertThat(lookup.code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(lookup.err()).contains("queue search " + name + " --moved '" + text + "'");
+        assertThat(run("search", name, "--moved", text).lines())
+                .singleElement()
+                .asString()
+                .contains("\"payload\":\"c\"");
+    }
+
+    /** Behind a load balancer, a command has one address, and any page may reach a node that has failed. */
+    @Test
+    void aScanContinuesAfterALostPage() {
+        injectFaults(containing("cursor="), ProxiedNodeFixture::dropResponse);
+        onEveryRequest(request -> forward(request.replace("/errors?state=", "/errors?scan=1&state=")));
+
+        CommandRun run = run("errors", name);
+
+        assertThat(run.out())
+                .as(run.err())
+                .contains("\"HTTP 503 from #\",\"count\":2", "\"no customer #\",\"count\":1");
+    }
+
     @Test
     void aQueueIsNotReportedForTheDeadLettersOfAnother() {
         assertThat(run("redrive", name).code()).isZero();

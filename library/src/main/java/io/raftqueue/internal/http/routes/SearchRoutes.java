@@ -58,20 +58,27 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     private CompletableFuture<Response> get(Call call) {
         Duration timeout = TimeParameters.timeout(call, PayloadMode.PARAMETER);
         long id = Uri.id("id", call.uri().path().get(3));
-        return show(call, timeout, queue -> queue.find(id), "message " + id);
+        String name = QueueRoutes.name(call);
+        // The header :origin starts with this text.
+        String hint = MovedDeadLetters.of(node.queueStats(name)) == null
+                ? ""
+                : ". A dead letter has another id in the dead-letter queue; to find it by its first one, run: queue search "
+                        + name + " --moved '" + name + " " + id + " '";
+        return show(call, timeout, queue -> queue.find(id), "message " + id, hint);
     }
 
     private CompletableFuture<Response> find(Call call) {
         Duration timeout = TimeParameters.timeout(call, "name", PayloadMode.PARAMETER);
         String name = QueueRoutes.messageName(call);
-        return show(call, timeout, queue -> queue.find(name), "message named " + Uri.abbreviate(name));
+        return show(call, timeout, queue -> queue.find(name), "message named " + Uri.abbreviate(name), "");
     }
 
     private CompletableFuture<Response> show(
             Call call,
             Duration timeout,
             Function<RaftQueue<EncodedMessage>, @Nullable MessageStatus<EncodedMessage>> lookup,
-            String wanted) {
+            String wanted,
+            String hint) {
         PayloadMode mode = PayloadMode.of(call.uri());
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             MessageStatus<EncodedMessage> found = lookup.apply(queue);
@@ -79,7 +86,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 throw node.queueStats(queue.name()) == null
                         ? QueueRoutes.noSuchQueue(queue.name())
                         : Problem.NOT_FOUND.reject("there is no " + wanted + " in queue " + queue.name()
-                                + ": it was consumed, was deleted, expired, or was never sent");
+                                + ": it was consumed, was deleted, expired, or was never sent" + hint);
             }
             var out = new ResponseBuffer(call.responseMemory()::take);
             write(out, found, mode);
