@@ -106,7 +106,9 @@ final class AttributeChange {
     }
 
     private void fifoLabel(QueueAttribute attribute, String value, String... allowed) {
-        if (!fifo) {
+        if (!fifo && attribute == QueueAttribute.CONTENT_BASED_DEDUPLICATION) {
+            throw QueueAttribute.unknown(attribute.wireName);
+        } else if (!fifo) {
             throw SqsError.INVALID_ATTRIBUTE_NAME.exception(
                     "You can specify the " + attribute.wireName + " only when FifoQueue is set to true.");
         }

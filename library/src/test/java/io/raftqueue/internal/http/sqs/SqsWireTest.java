@@ -302,6 +302,8 @@ class SqsWireTest {
                 "Action=Dance | The action Dance is not valid for this endpoint.",
                 "Action=SendMessage | The request must contain the parameter MessageBody.",
                 "Action=GetQueueAttributes&AttributeName.1=Colour | Unknown Attribute Colour.",
+                "Action=SetQueueAttributes&Attribute.1.Name=ContentBasedDeduplication&Attribute.1.Value=true"
+                        + " | Unknown Attribute ContentBasedDeduplication.",
                 "Action=GetQueueUrl&QueueName=none | The specified queue does not exist for this wsdl version.",
                 "Action=DeleteMessage&ReceiptHandle=x | The input receipt handle \"x\" is not a valid receipt handle.",
                 "Action=ReceiveMessage&WaitTimeSeconds=21 | Value 21 for parameter WaitTimeSeconds is invalid. Reason: "
