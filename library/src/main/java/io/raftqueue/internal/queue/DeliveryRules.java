@@ -270,9 +270,11 @@ final class DeliveryRules {
     }
 
     /** Only SQS asks for the time of the first delivery. It has no backoff, so a failing group would fill every receive alone. */
-    private static int mixesFrom(DeliveryCommand.Lease lease) {
+    private int mixesFrom(DeliveryCommand.Lease lease) {
         if (lease.forWorker()) {
             return 1;
+        } else if (lease.leaseMillis() == DeliveryCommand.Lease.INSTANT && rules.mixesInstantLeases()) {
+            return 0; // its messages stay at the head, and would otherwise hide all newer ones
         }
         return lease.pipelining().isEnabled() && lease.epochMillis() > 0 ? 0 : Integer.MAX_VALUE;
     }

@@ -37,6 +37,7 @@ import io.raftqueue.internal.text.ReservedHeaders;
  * @param saltsMessageIds whether a new queue gets a {@link QueueMetadata#idSalt}
  * @param ignoresRequestTrace whether a retried send may have another {@link ReservedHeaders#REQUEST_TRACE}
  * @param movesGroupsInOrder whether a move that skips a dead letter also skips the rest of its group
+ * @param mixesInstantLeases whether a lease that ends in the same step may return messages of different delivery counts
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -64,6 +65,7 @@ record Rules(
         boolean saltsMessageIds,
         boolean ignoresRequestTrace,
         boolean movesGroupsInOrder,
+        boolean mixesInstantLeases,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -116,6 +118,7 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -1435,7 +1435,9 @@ final class ReferenceModel {
                 lease.multiRun(),
                 lease.forWorker()
                         ? 1
-                        : lease.pipelining().isEnabled() && lease.epochMillis() > 0 ? 0 : Integer.MAX_VALUE,
+                        : millis == 0 || (lease.pipelining().isEnabled() && lease.epochMillis() > 0)
+                                ? 0
+                                : Integer.MAX_VALUE,
                 lease.pipelining(),
                 run -> {
                     for (Message message : run) {

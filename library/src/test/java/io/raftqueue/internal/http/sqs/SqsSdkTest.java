@@ -202,6 +202,16 @@ class SqsSdkTest {
     }
 
     @Test
+    void visibilityTimeoutOfZeroDoesNotHideNewerMessages() {
+        String url = create(name, Map.of("VisibilityTimeout", "0"));
+        send(url, "old");
+        one(url);
+        send(url, "new");
+
+        assertThat(receive(url, 0)).extracting(Message::body).containsExactly("old", "new");
+    }
+
+    @Test
     void batchesReportEachEntry() {
         String url = create(name, Map.of("MaximumMessageSize", "1024", "VisibilityTimeout", "600"));
 
