@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -379,6 +380,7 @@ class WebUiTest {
         page.locator("dialog textarea").fill("parcel 1, High Street");
         button(page, "Save and requeue").click();
         assertThat(page.locator("summary")).hasCount(4);
+        assertThat(page.locator(".by-error .scan")).isHidden();
         assertThat(page.locator(".errors tbody tr")).hasCount(2);
 
         button(page, "Requeue these…").first().click();
@@ -396,6 +398,48 @@ class WebUiTest {
                 .extracting(dead -> dead.message().id())
                 .containsExactly(ids.get(3));
         NODES.get(0).deleteQueue("parcels").join();
+    }
+
+    @Test
+    void errorGroupsStayUsableDuringARecount() {
+        RaftQueue<String> refunds = queue("refunds");
+        for (String error : List.of("declined", "declined", "declined", "declined", "expired", "expired")) {
+            refunds.send("refund");
+            deadLetter(refunds, error);
+        }
+        Page page = open("#/queues/refunds/dead");
+        Locator counts = page.locator(".errors tbody td:nth-child(2)");
+        assertThat(counts).hasText(new String[] {"4", "2"});
+        // Keeps the recount running, by answering with pages that have a successor.
+        var counting = new AtomicBoolean(true);
+        page.route(request -> request.contains("/errors?"), route -> {
+            if (counting.get()) {
+                route.fulfill(new Route.FulfillOptions()
+                        .setBody("{\"errors\":[],\"scanned\":0,\"total\":6,\"cursor\":\"next\"}"));
+            } else {
+                route.resume(
+                        new Route.ResumeOptions().setUrl(route.request().url().replace("&cursor=next", "")));
+            }
+        });
+
+        page.locator("summary").first().click();
+        button(page, "Requeue").click();
+
+        assertThat(page.locator("summary")).hasCount(5);
+        assertThat(counts).hasText(new String[] {"4", "2"});
+        assertThat(page.getByText("These counts may be outdated")).isVisible();
+        button(page, "Delete these…").last().click();
+        assertThat(page.locator("dialog h2")).hasText("Delete all dead letters with this error?");
+        button(page, "Delete all with this error").click();
+        assertThat(page.locator("summary")).hasCount(3);
+        assertThat(counts).hasText(new String[] {"4"});
+
+        counting.set(false);
+        assertThat(counts).hasText(new String[] {"3"});
+        assertThat(page.getByText("These counts may be outdated")).isHidden();
+        button(page, "Delete these…").click();
+        assertThat(page.locator("dialog h2")).hasText("Delete 3 dead letters with this error?");
+        NODES.get(0).deleteQueue("refunds").join();
     }
 
     @Test

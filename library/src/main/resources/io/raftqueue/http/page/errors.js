@@ -14,13 +14,19 @@ const MAX_GROUPS_OF_FAMILY = 20;
 const MAX_ROWS = 20;
 
 const ago = time => Number.isFinite(time) ? `${duration(Math.max(0, Date.now() - time))} ago` : '–';
+const mostFrequentFirst = groups => [...groups.values()].sort((a, b) => b.count - a.count);
 
-/** Counts the dead letters, or the messages that await a retry, by error. `holder` is the dead-letter queue, or null. */
-export function errorTable(queue, state, roles, holder, onChange) {
+/**
+ * Counts the dead letters, or the messages that await a retry, by error. `holder` is the dead-letter queue, or null.
+ * Counting a long queue takes minutes, so the counts of the `previous` table, if any, are shown until the new ones can replace them.
+ */
+export function errorTable(queue, state, roles, holder, onChange, previous) {
   const dead = state === 'dead';
   const groups = new Map();
-  let withError = 0;
-  let maxRows = MAX_ROWS;
+  const current = {groups, withError: 0, complete: false};
+  let displayed = previous?.displayed() ?? current;
+  let maxRows = previous?.maxRows() ?? MAX_ROWS;
+  const outdated = h('p', {class: 'muted'}, 'These counts may be outdated. They are replaced when the messages have been counted again.');
   const rows = h('tbody', {});
   const table = h('table', {class: 'errors', hidden: true}, h('caption', {class: 'visually-hidden'}, 'Errors'),
     h('thead', {}, h('tr', {}, h('th', {scope: 'col'}, 'Error'), h('th', {scope: 'col', class: 'number'}, 'Count'),
@@ -33,13 +39,22 @@ export function errorTable(queue, state, roles, holder, onChange) {
   }});
   const progress = scan('GET', withMoved(`${queuePath(queue)}/errors?state=${state}&timeout=4s`, holder), page => {
     for (const part of page.errors) {
-      withError += part.count;
+      current.withError += part.count;
       add({...part, first: Date.parse(part.firstDiedAt) || Infinity, last: Date.parse(part.lastDiedAt) || -Infinity});
     }
     mergeLargeFamilies();
+    // The rarest make room: otherwise many unique errors would hide a frequent one that starts later.
+    mostFrequentFirst(groups).slice(MAX_GROUPS).forEach(group => groups.delete(group.id));
+    if (!displayed.complete && current.withError >= displayed.withError) {
+      displayed = current;
+    }
     draw();
   }, complete => {
-    progress.hidden = complete;
+    progress.hidden = current.complete = complete;
+    if (complete) {
+      displayed = current;
+      draw();
+    }
   });
 
   function add(part) {
@@ -66,10 +81,7 @@ export function errorTable(queue, state, roles, holder, onChange) {
   }
 
   function draw() {
-    const sorted = [...groups.values()].sort((a, b) => b.count - a.count);
-    // The rarest make room: otherwise many unique errors would hide a frequent one that starts later.
-    sorted.slice(MAX_GROUPS).forEach(group => groups.delete(group.id));
-    const shown = sorted.slice(0, maxRows);
+    const shown = mostFrequentFirst(displayed.groups).slice(0, maxRows);
     reconcile(rows, shown, group => group.id, makeRow, (row, group) => {
       setText(row.cells[1], count(group.count));
       if (dead) {
@@ -77,10 +89,11 @@ export function errorTable(queue, state, roles, holder, onChange) {
         setText(row.cells[3], ago(group.last));
       }
     });
-    const others = withError - shown.reduce((sum, group) => sum + group.count, 0);
+    const others = displayed.withError - shown.reduce((sum, group) => sum + group.count, 0);
     table.hidden = shown.length === 0;
+    outdated.hidden = table.hidden || displayed === current;
     rest.hidden = others === 0;
-    rest.disabled = shown.length === groups.size;
+    rest.disabled = shown.length === displayed.groups.size;
     setText(rest, `${pluralize(others, 'more message')} with other errors`);
   }
 
@@ -95,11 +108,13 @@ export function errorTable(queue, state, roles, holder, onChange) {
   }
 
   function question(group, verb, warning = '') {
-    const number = `${progress.hidden ? '' : 'at least '}${pluralize(group.count, 'dead letter')}`;
+    // An outdated count is neither an upper nor a lower bound. A row outlives the count that created it, hence the lookup.
+    const counted = displayed === current && groups.get(group.id);
+    const number = counted ? `${current.complete ? '' : 'at least '}${pluralize(counted.count, 'dead letter')}` : 'all dead letters';
     return {
       title: `${verb} ${number} with this error?`,
       content: [h('pre', {class: 'error-text'}, group.pattern), h('p', {}, warning, 'It includes those that have died of this error since they were counted.')],
-      action: `${verb} ${number}`,
+      action: `${verb} ${counted ? number : 'all with this error'}`,
     };
   }
 
@@ -115,9 +130,16 @@ export function errorTable(queue, state, roles, holder, onChange) {
       content: [...content, status],
       action,
       danger: true,
-      onSubmit: () => changeDeadLetters('delete', withMoved(`${queuePath(queue)}/dead-letters:delete?error=${group.id}`, holder), status, onChange),
+      onSubmit: async () => {
+        await changeDeadLetters('delete', withMoved(`${queuePath(queue)}/dead-letters:delete?error=${group.id}`, holder), status, onChange);
+        // Otherwise the group would be listed until the recount ends, as if the deletion had failed.
+        displayed.withError -= displayed.groups.get(group.id)?.count ?? 0;
+        displayed.groups.delete(group.id);
+        draw();
+      },
     });
   }
 
-  return h('div', {class: 'by-error'}, progress, table, rest);
+  draw();
+  return {element: h('div', {class: 'by-error'}, progress, outdated, table, rest), displayed: () => displayed, maxRows: () => maxRows};
 }

@@ -70,6 +70,8 @@ export function queueView(name, initialState, initialParams, poller, back) {
   let loading = false;
   /** Incremented whenever the tab's content becomes outdated, including content that is still loading. */
   let version = 0;
+  /** The latest table of errors of each state, whose counts the next one starts with. */
+  const errorTables = new Map();
 
   async function loadHistory() {
     try {
@@ -234,8 +236,11 @@ export function queueView(name, initialState, initialParams, poller, back) {
       await addPage();
     }
     const moved = listed === 'dead' ? holder() : null;
+    if (total === 0) {
+      errorTables.delete(listed);
+    }
     const summary = number === 0 && !moved ? [] : listed === 'leased' ? [await consumers()]
-      : listed === 'ready' ? [] : [errorTable(name, listed, roles, moved, refresh)];
+      : listed === 'ready' ? [] : [errors(listed, moved)];
     return [[
       h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[listed]), h('span', {class: 'gap'}),
         refreshButton(), ...bulkActions()),
@@ -244,6 +249,12 @@ export function queueView(name, initialState, initialParams, poller, back) {
       more,
       ...moved ? [movedList(name, roles, moved, refresh)] : [],
     ], total];
+  }
+
+  function errors(listed, moved) {
+    const table = errorTable(name, listed, roles, moved, refresh, errorTables.get(listed));
+    errorTables.set(listed, table);
+    return table.element;
   }
 
   async function consumers() {
