@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The web UI in a real browser, on a cluster of three. */
@@ -550,6 +552,56 @@ class WebUiTest {
         assertThat(page.locator("summary .line")).hasText("<order id='A-17'/>");
         assertThat(page.locator(".scan")).containsText("Complete: all 61 read.");
         NODES.get(0).deleteQueue("long").join();
+    }
+
+    @Test
+    void aScanRetriesReadsButNotChanges() {
+        queue("flaky").send("a");
+        deadLetter(queue("flaky"), "it failed");
+        Page page = open("#/queues/flaky");
+        var reads = new AtomicInteger();
+        page.route(request -> request.contains("/errors?"), route -> {
+            switch (reads.incrementAndGet()) {
+                case 1 -> {} // a hung node
+                case 2 -> route.fulfill(new Route.FulfillOptions().setStatus(502));
+                default -> route.resume();
+            }
+        });
+        var deletions = new AtomicInteger();
+        page.route(request -> request.contains("dead-letters:delete"), route -> {
+            deletions.incrementAndGet();
+            route.fulfill(new Route.FulfillOptions().setStatus(502));
+        });
+
+        link(page, "Dead 1").click();
+        assertThat(page.locator(".errors tbody th")).hasText("it failed");
+
+        button(page, "Delete these…").click();
+        button(page, "Delete 1 dead letter").click();
+        assertThat(page.locator("dialog .scan")).containsText("HTTP status 502");
+        assertThat(deletions).hasValue(1);
+        NODES.get(0).deleteQueue("flaky").join();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"503, 4", "400, 1"})
+    void aScanThatKeepsFailingCanBeContinued(int status, int attempts) {
+        queue("failing").send("needle");
+        Page page = open("#/queues/failing");
+        var reads = new AtomicInteger();
+        page.route(request -> request.contains("messages:search"), route -> {
+            reads.incrementAndGet();
+            route.fulfill(new Route.FulfillOptions().setStatus(status));
+        });
+
+        page.navigate(url + "#/queues/failing/search?text=needle");
+
+        assertThat(page.locator(".scan")).containsText("HTTP status " + status);
+        assertThat(reads).hasValue(attempts);
+        page.unrouteAll();
+        button(page, "Continue").click();
+        assertThat(page.locator("summary .line")).hasText("needle");
+        NODES.get(0).deleteQueue("failing").join();
     }
 
     @Test

@@ -37,7 +37,7 @@ export function errorTable(queue, state, roles, holder, onChange, previous) {
     maxRows = MAX_GROUPS;
     draw();
   }});
-  const progress = scan('GET', withMoved(`${queuePath(queue)}/errors?state=${state}&timeout=4s`, holder), page => {
+  const progress = scan('GET', withMoved(`${queuePath(queue)}/errors?state=${state}`, holder), page => {
     for (const part of page.errors) {
       current.withError += part.count;
       add({...part, first: Date.parse(part.firstDiedAt) || Infinity, last: Date.parse(part.lastDiedAt) || -Infinity});

@@ -3,7 +3,30 @@
 import {toast} from './dialogs.js';
 import {h, setText} from './dom.js';
 import {count, pluralize} from './format.js';
-import {request} from './server.js';
+import {HttpError, request} from './server.js';
+
+/** How long a node may take to read one page. */
+const READ_TIMEOUT = 4_000;
+/** How much longer each attempt waits for the response. It grows, so that a large page still gets through a slow link. */
+const MARGINS = [3_000, 6_000, 12_000, 24_000];
+const RETRY_DELAY = 500;
+
+/** Reads a page, and retries while `wanted()`: behind a load balancer, the next attempt may reach a healthy node. */
+async function readPage(path, wanted) {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await request('GET', `${path}&timeout=${READ_TIMEOUT}ms`, {timeout: READ_TIMEOUT + MARGINS[attempt]});
+    } catch (error) {
+      if ((error instanceof HttpError && error.status < 500) || attempt === MARGINS.length - 1) {
+        throw error;
+      }
+      await new Promise(resolve => setTimeout(resolve, RETRY_DELAY));
+      if (!wanted()) {
+        throw error;
+      }
+    }
+  }
+}
 
 /**
  * A scan of one or more paths, in turn, with its progress line. `onPage` gets each response, parsed and as text, and returns false to pause the scan.
@@ -24,15 +47,18 @@ export function scan(method, paths, onPage, onEnd = () => {}) {
   const resume = h('button', {type: 'button', onclick: run}, 'Continue');
   const element = h('div', {class: 'scan'}, bar, text, stop, resume);
   const progress = () => `${count(scanned)} of ${count(Math.max(total, scanned))} messages read`;
+  // Leaving the page or closing the dialog also stops the scan.
+  const wanted = () => !stopped && element.isConnected;
 
   async function run() {
     stopped = stop.disabled = stop.hidden = bar.hidden = false;
     resume.hidden = true;
     let complete = false;
     try {
-      // Leaving the page or closing the dialog also stops the scan.
       do {
-        const response = await request(method, `${remaining[0]}${cursor ? `&cursor=${cursor}` : ''}`);
+        const path = `${remaining[0]}${cursor ? `&cursor=${cursor}` : ''}`;
+        // A change may have been applied although its response was lost, so only the user repeats it.
+        const response = await (method === 'GET' ? readPage(path, wanted) : request(method, path));
         const page = JSON.parse(response);
         cursor = page.cursor;
         scanned += page.scanned;
@@ -47,7 +73,7 @@ export function scan(method, paths, onPage, onEnd = () => {}) {
         if (onPage(page, response) === false) {
           stopped = true;
         }
-      } while (!complete && !stopped && element.isConnected);
+      } while (!complete && wanted());
       setText(text, complete ? `Complete: all ${count(scanned)} read.` : `Incomplete: ${progress()}.`);
     } catch (error) {
       setText(text, `Incomplete: ${progress()}. ${error.message}`);

@@ -42,7 +42,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
     }
   }
   const none = h('p', {class: 'none', hidden: true}, 'No message matches. Messages that were consumed are not kept.');
-  const query = new URLSearchParams({[field]: value, limit: PAGE_SIZE, timeout: '4s', ...field === 'error' && {state: 'dead'}});
+  const query = new URLSearchParams({[field]: value, limit: PAGE_SIZE, ...field === 'error' && {state: 'dead'}});
   let sincePause = 0;
   const progress = scan('GET', withMoved(`${queuePath(queue)}/messages:search?${query}`, holder), (page, response) => {
     list.add(messages(response), page.deadLetterQueue);
@@ -60,7 +60,7 @@ export function movedList(queue, roles, holder, onChange) {
   const list = messageList(queue, roles, onChange, {holder, selectable: true});
   const none = h('p', {class: 'none', hidden: true}, `No dead letters of ${queue} wait in ${holder.name}.`);
   let sincePause = 0;
-  const progress = scan('GET', [`${queuePath(queue)}/messages:search?moved=true&limit=${PAGE_SIZE}&timeout=4s`], (page, response) => {
+  const progress = scan('GET', [`${queuePath(queue)}/messages:search?moved=true&limit=${PAGE_SIZE}`], (page, response) => {
     list.add(messages(response), page.deadLetterQueue);
     sincePause += page.messages.length;
     return sincePause < PAGE_SIZE;
