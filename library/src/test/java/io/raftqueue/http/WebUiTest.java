@@ -472,6 +472,25 @@ class WebUiTest {
     }
 
     @Test
+    void redrivesAreShownAfterAPollThatGetsNoResponse() throws IOException {
+        queue("stalled").send("a");
+        deadLetter(queue("stalled"), "it failed");
+        RawHttp.once(HTTPS.get(0).address(), "POST /queues/stalled/redrives?all=true", "");
+        Page page = open("");
+        var polls = new AtomicInteger();
+        page.route(request -> request.contains("/redrives?"), route -> {
+            if (polls.incrementAndGet() > 1) {
+                route.resume();
+            }
+        });
+
+        page.navigate(url + "#/queues/stalled/dead");
+
+        assertThat(page.locator(".redrive b")).hasText("Redrive 1: completed");
+        NODES.get(0).deleteQueue("stalled").join();
+    }
+
+    @Test
     void movedDeadLettersAreHandledOnThePageOfTheirQueue() {
         RaftQueue<String> bills = queue("bills");
         RaftQueue<String> parked = queue("bills-parked");

@@ -12,7 +12,8 @@ const MAX_ENDED = 3;
 export const errorTexts = new Map();
 
 const isActive = redrive => redrive.state === 'running' || redrive.state === 'waiting';
-const load = async queue => JSON.parse(await request('GET', `${queuePath(queue)}/redrives?timeout=2s`));
+// Polls do not overlap, so one that a hung node never answers would freeze the progress until it times out.
+const load = async queue => JSON.parse(await request('GET', `${queuePath(queue)}/redrives?timeout=2s`, {timeout: 7_000}));
 
 export const startRedrive = (queue, query) => request('POST', `${queuePath(queue)}/redrives?${query}`);
 
