@@ -680,6 +680,28 @@ class WebUiTest {
         assertThat(page.locator(".live")).hasText("live");
     }
 
+    @Test
+    void noNodeIsBlamedBehindALoadBalancer() {
+        Page page = open("");
+        assertThat(page.locator(".node-name")).containsText("node01");
+        String other = page.request()
+                .get("http://" + HTTPS.get(1).address() + "/overview")
+                .text();
+        var hung = new AtomicBoolean();
+        page.route("**/overview*", route -> {
+            if (!hung.get()) {
+                route.fulfill(new Route.FulfillOptions().setBody(other));
+            }
+        });
+        assertThat(page.locator(".node-name")).containsText("node02");
+
+        hung.set(true);
+
+        assertThat(page.locator(".issues")).containsText("has not responded since");
+        assertThat(page.locator(".issues").textContent()).doesNotContain("node0");
+        assertThat(page.locator(".issues a")).hasCount(0);
+    }
+
     /** Navigates from the filter to a message body without a mouse. */
     @Test
     void supportsKeyboardNavigation() {

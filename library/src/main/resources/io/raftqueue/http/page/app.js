@@ -86,13 +86,17 @@ function healthySummary(members) {
 }
 
 function connectionIssue() {
-  const others = (poller.overview?.members ?? []).filter(member => !member.self && webUiUrl(member));
-  const node = poller.overview?.node ?? 'This node';
+  // Behind a load balancer, the last node that responded is not the one that failed, and links to nodes would bypass it.
+  const {loadBalanced} = poller;
+  const others = loadBalanced ? [] : (poller.overview?.members ?? []).filter(member => !member.self && webUiUrl(member));
+  const node = loadBalanced ? 'The server' : poller.overview?.node ?? 'This node';
+  const check = loadBalanced ? 'The data shown is stale. Check the load balancer and the nodes behind it.'
+    : 'Check that it is running and that the network is up.';
   return {
     kind: 'unreachable',
     grave: true,
     what: poller.rejection ? `${node} rejected the request: ${poller.rejection}` : `${node} has not responded since ${formatTime(poller.unreachableSince)}`,
-    cure: poller.rejection ? '' : others.length ? 'The data shown is stale. Switch to ' : 'Check that it is running and that the network is up.',
+    cure: poller.rejection ? '' : others.length ? 'The data shown is stale. Switch to ' : check,
     queues: [],
     links: poller.rejection ? [] : others,
   };

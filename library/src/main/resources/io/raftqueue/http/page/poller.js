@@ -31,6 +31,8 @@ export class Poller {
   points = [];
   /** When the node stopped responding; null while it responds. */
   unreachableSince = null;
+  /** Whether more than one node has responded. It is then unknown which node a failed request went to. */
+  loadBalanced = false;
   #recent = [];
   #timer = null;
   #polling = false;
@@ -117,6 +119,7 @@ export class Poller {
     }
     this.points = this.points.filter(point => now.at - point.at <= SPAN);
     this.#recent.push(overview);
+    this.loadBalanced ||= this.overview != null && this.overview.node !== overview.node;
     this.overview = overview;
   }
 }
