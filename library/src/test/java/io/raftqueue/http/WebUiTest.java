@@ -4,6 +4,8 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
@@ -700,6 +702,38 @@ class WebUiTest {
         assertThat(page.locator(".issues")).containsText("has not responded since");
         assertThat(page.locator(".issues").textContent()).doesNotContain("node0");
         assertThat(page.locator(".issues a")).hasCount(0);
+    }
+
+    @Test
+    void commitLatencyIsComputedFromSamplesOfOneNode() {
+        Page page = open("");
+        JsonObject overview = JsonParser.parseString(
+                        page.request().get(url + "overview").text())
+                .getAsJsonObject();
+        var alternate = new AtomicBoolean();
+        var polls = new AtomicInteger();
+        // Every commit takes 70 ms, but the two nodes have counted from different starts.
+        page.route("**/overview*", route -> {
+            int poll = polls.incrementAndGet();
+            boolean second = alternate.get() && poll % 2 == 0;
+            overview.addProperty("node", second ? "second" : "first");
+            JsonObject now = overview.getAsJsonObject("now");
+            now.addProperty("at", poll * 1_500);
+            now.addProperty("commits", poll + (second ? 1_000 : 0));
+            now.addProperty("commitSeconds", poll * 0.07 + (second ? 0 : 600));
+            route.fulfill(new Route.FulfillOptions().setBody(overview.toString()));
+        });
+        page.reload();
+        Locator latency = page.locator(".chart:has-text('Commit latency') .legend b");
+        assertThat(latency).hasText("70 ms");
+
+        alternate.set(true);
+
+        for (String node : List.of("second", "first", "second")) {
+            assertThat(page.locator(".node-name")).containsText(node);
+            assertThat(latency.textContent()).isIn("–", "70 ms");
+        }
+        assertThat(latency).hasText("70 ms");
     }
 
     /** Navigates from the filter to a message body without a mouse. */

@@ -10,12 +10,15 @@ const INITIAL_INTERVAL = 700;
 const MIN_TIMEOUT = 2_500;
 const MAX_TIMEOUT = 20_000;
 const RATE_WINDOW = 5_000;
+/** Long enough to hold an earlier sample of each node behind a load balancer. */
+const MAX_SAMPLE_AGE = 3 * RATE_WINDOW;
 const SPAN = 15 * 60_000;
 
 /** Returns the rates between two samples, as a chart point. */
 export function ratesBetween(a, b) {
   const seconds = Math.max(0.5, (b.at - a.at) / 1000);
-  const commits = b.commits - a.commits;
+  // Each node counts only its own commits, whereas the other counters are replicated.
+  const commits = a.node === b.node ? b.commits - a.commits : 0;
   return {
     at: b.at,
     sent: Math.max(0, b.sent - a.sent) / seconds,
@@ -61,7 +64,7 @@ export class Poller {
     const start = performance.now();
     try {
       const last = this.#recent.at(-1);
-      const withHistory = !last || Date.now() - last.receivedAt > 3 * RATE_WINDOW;
+      const withHistory = !last || Date.now() - last.receivedAt > MAX_SAMPLE_AGE;
       const overview = JSON.parse(await request('GET', `/overview${withHistory ? '?recent=true' : ''}`, {timeout: this.#timeout}));
       this.#add(overview, withHistory);
       this.unreachableSince = null;
@@ -96,12 +99,13 @@ export class Poller {
       this.#recent = [];
     }
     const {now} = overview;
+    now.node = overview.node;
     overview.receivedAt = Date.now();
     overview.byName = new Map(overview.queues.map(queue => [queue.name, queue]));
-    while (this.#recent.length > 1 && now.at - this.#recent[1].now.at >= RATE_WINDOW) {
-      this.#recent.shift();
-    }
-    const before = this.#recent[0];
+    // Prefer a sample of the same node: another one has its own clock, lag and commit counters.
+    const own = this.#recent.filter(earlier => earlier.node === overview.node);
+    const before = own.findLast(earlier => now.at - earlier.now.at >= RATE_WINDOW) ?? own[0] ?? this.#recent[0];
+    this.#recent = this.#recent.filter(earlier => overview.receivedAt - earlier.receivedAt <= MAX_SAMPLE_AGE);
     for (const queue of overview.queues) {
       const previous = before?.byName.get(queue.name);
       const seconds = before && Math.max(0.5, (now.at - before.now.at) / 1000);
