@@ -26,15 +26,19 @@ public final class ErrorText {
     private static final String OMITTED_TEXT = "...";
     private static final String TRACEBACK = "Traceback (most recent call last):";
 
-    /** Node.js only indents the members of an {@code AggregateError}. */
-    private static final Pattern CAUSE = Pattern.compile(
-            "Caused by: |\\s*+(?:\\[cause]: |cause: |---> )| ++\\[?(?:[A-Z]\\w*)?Error(?: \\[\\w+])?: ");
-
+    private static final Pattern CAUSE = Pattern.compile("Caused by: |\\s*(?:\\[cause]: |cause: |---> )");
     private static final Pattern FRAME = Pattern.compile("\\s|at |#\\d");
     private static final Pattern DECORATION = Pattern.compile("Stack trace:|Node\\.js v|(?:}|\\.\\.\\.)$");
     private static final Pattern EXCEPTION_GROUP_MARGIN = Pattern.compile("^ +\\| ");
     private static final Pattern SOURCE_LOCATION = Pattern.compile(":\\d+$");
     private static final Pattern SOURCE_MARKER = Pattern.compile(" *\\^+");
+
+    /** Every failure of {@code Promise.any} has this message, so only its members tell causes apart. */
+    private static final String PROMISE_ANY = "AggregateError: All promises were rejected";
+
+    private static final Pattern MEMBER = Pattern.compile("\\[?[A-Z]");
+    private static final int MEMBER_INDENT = 4;
+    private static final int MAX_KEY_MEMBERS = 3;
 
     private enum Kind {
         TEXT,
@@ -46,6 +50,9 @@ public final class ErrorText {
 
     private final List<String> lines;
     private final Kind[] kinds;
+
+    /** The line of the innermost {@link #PROMISE_ANY}, and those of its first members. */
+    private final List<Integer> aggregate = new ArrayList<>();
 
     private ErrorText(String error) {
         lines = error.stripTrailing()
@@ -65,6 +72,27 @@ public final class ErrorText {
                 Arrays.fill(kinds, i - 2, i + 1, Kind.DECORATION);
             }
         }
+        for (int i = kinds.length - 1; i >= 0 && aggregate.isEmpty(); i--) {
+            if (isText(i) && lines.get(i).contains(PROMISE_ANY)) {
+                findMembers(i);
+            }
+        }
+    }
+
+    /** Node.js marks them only by their indentation, which makes them look like stack frames. */
+    private void findMembers(int header) {
+        aggregate.add(header);
+        int indent = indent(header) + MEMBER_INDENT;
+        for (int i = header + 1; i < kinds.length && aggregate.size() <= MAX_KEY_MEMBERS; i++) {
+            if (indent(i) == indent && MEMBER.matcher(lines.get(i).strip()).lookingAt()) {
+                kinds[i] = Kind.TEXT;
+                aggregate.add(i);
+            }
+        }
+    }
+
+    private int indent(int line) {
+        return lines.get(line).length() - lines.get(line).stripLeading().length();
     }
 
     private static Kind kind(String line) {
@@ -100,8 +128,8 @@ public final class ErrorText {
     }
 
     /**
-     * Returns the lines that tell errors apart: the first and the last, the outermost and the innermost exception, and
-     * the last cause. Often they are the same one or two lines.
+     * Returns the lines that tell errors apart: the first and the last, the outermost and the innermost exception,
+     * the last cause, and the first members of a failed {@code Promise.any}. Often they are the same one or two lines.
      */
     public static List<String> keyLines(String error) {
         var text = new ErrorText(error);
@@ -113,7 +141,7 @@ public final class ErrorText {
         int[] exceptions = IntStream.of(texts)
                 .filter(line -> isFrame(line - 1) || isFrame(line + 1))
                 .toArray();
-        var keys = new TreeSet<Integer>();
+        var keys = new TreeSet<>(aggregate);
         for (int[] candidates : List.of(texts, exceptions)) {
             if (candidates.length > 0) {
                 keys.add(candidates[0]);

@@ -15,8 +15,8 @@ final class JvmMessages {
             + "|(?:enter|exit) synchronized block)(?: because (?:the return value of )?\"[^\"]++\" is null)?"
             + "|ArithmeticException: / by zero"
             + "|ArrayIndexOutOfBoundsException: Index -?\\d++ out of bounds for length \\d++"
-            + "|ClassCastException: class \\S++ cannot be cast to class \\S++ \\([^()]++\\)"
-            + "|ArrayStoreException: (?:\\[++[\\w.$]++;?|[\\w.$]*[\\w$]))");
+            + "|ClassCastException: class \\S++ cannot be cast to class \\S++ \\([^()]++(?:\\)|$)"
+            + "|ArrayStoreException: (?:\\[++[\\w.$]++;?|[\\w.$/]*[\\w$]))");
 
     private JvmMessages() {}
 
@@ -38,7 +38,12 @@ final class JvmMessages {
     private static String omit(String line, String exception) {
         int colon = exception.indexOf(": ");
         String message = exception.substring(colon + 2);
-        String shorter = line.replace(exception, exception.substring(0, colon));
+        String type = exception.substring(0, colon);
+        String shorter = line.replace(exception, type);
+        int copy = shorter.lastIndexOf(type + ": ");
+        if (copy >= 0 && exception.startsWith(shorter.substring(copy))) {
+            return shorter.substring(0, copy) + type; // the line was cut when the error was stored
+        }
         // A wrapper that copies an omitted message has none itself, and one that embeds it has "null" there.
         return shorter.endsWith("Exception: " + message)
                 ? shorter.substring(0, shorter.length() - message.length() - 2)

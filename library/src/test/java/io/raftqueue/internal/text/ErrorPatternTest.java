@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.Settlement;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -71,6 +74,7 @@ class ErrorPatternTest {
                         () -> assertThat(1 / nested.size()).isZero(),
                         () -> assertThat(names[nested.size() - 1]).isNull(),
                         () -> objects[0] = 1,
+                        () -> objects[0] = UnaryOperator.identity(),
                         () -> objects[0] = new OrderV2(),
                         () -> assertThat((ErrorPattern) map).isNull())
                 .map(Assertions::catchThrowable);
@@ -100,6 +104,28 @@ class ErrorPatternTest {
             assertThat(withMessage).isNotEqualTo(without);
             assertThat(withMessage.family()).isEqualTo(without);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 200})
+    void aMessageOfTheJvmThatWasCutOnStoringIsStillRecognized(int packages) {
+        String name = "a.".repeat(packages) + "Order";
+        var whole = new ClassCastException(
+                "class Order cannot be cast to class Bill (" + name + " and " + name + " are in unnamed module)");
+        Function<Throwable, ErrorPattern> stored = cause -> ErrorPattern.of(
+                ErrorText.shorten(ErrorText.of(new ExecutionException(new CompletionException(cause)))));
+
+        assertThat(stored.apply(whole).family()).isEqualTo(stored.apply(new ClassCastException()));
+    }
+
+    /** The order of a host's addresses varies. */
+    @Test
+    void aRefusedConnectionOfNodeJsIsOneGroup() {
+        String error = "AggregateError [ECONNREFUSED]: \n    at connect (node:net:1:1) {\n  [errors]: [\n"
+                + "    Error: connect ECONNREFUSED %s\n        at a (b:1:1),\n".repeat(2) + "  ]\n}";
+
+        assertThat(ErrorPattern.of(error.formatted("::1:80", "127.0.0.1:80")))
+                .isEqualTo(ErrorPattern.of(error.formatted("127.0.0.1:80", "::1:80")));
     }
 
     @Test
@@ -187,6 +213,7 @@ class ErrorPatternTest {
                 FRAMES
                 RuntimeError: cannot ship
                 """;
+        String any = "[AggregateError: All promises were rejected] {\n  [errors]: [\n";
         String node = """
                 Error: cannot ship
                 FRAMES {
@@ -208,7 +235,10 @@ class ErrorPatternTest {
                 "  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: unhandled errors\n"
                         + "  +-+---- 1 ----\n    | Traceback (most recent call last):\nFRAMES\n    | CAUSE\n    +----",
                 node,
-                "[AggregateError: All promises were rejected] {\n  [errors]: [\n    CAUSE\nFRAMES\n  ]\n}",
+                any + "    CAUSE\nFRAMES\n  ]\n}",
+                any + "    CAUSE\nFRAMES {\n      RequestId: 'x'\n    },\n    Declined: no mirror\nFRAMES\n  ]\n}",
+                "Error: cannot ship\nFRAMES {\n  [cause]: " + any + "      PaymentDeclined: CAUSE\nFRAMES\n  ]\n}",
+                "AggregateError: no commit\nFRAMES {\n  [cause]: CAUSE\nFRAMES\n  [errors]: [\n    Error: no rollback\nFRAMES",
                 "exit status 1: /app/ship.js:5\nthrow failure;\n^\n\n" + node + "\nNode.js v20.19.0");
     }
 
