@@ -171,9 +171,13 @@ class FailoverScenariosTest {
             cluster.send(1, "a").join();
             ReplicaFacade core = cluster.replica(1).core;
             var snapshot = new CompletableFuture<Void>();
+            // Keeps the disk thread busy, which could otherwise write the snapshot before the node has stopped.
+            CoreProbe.environment(core)
+                    .background()
+                    .execute(() -> snapshot.exceptionally(failure -> null).join());
             CoreProbe.environment(core).raftThread().accept(() -> {
                 core.snapshot(snapshot);
-                throw new IllegalStateException("broken while another thread encodes the state");
+                throw new IllegalStateException("broken before the snapshot is written");
             });
             assertThatThrownBy(() -> snapshot.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(NodeFailedException.class);
         }
