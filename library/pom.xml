@@ -88,7 +88,7 @@
                 <include>io/raftqueue/benchmark/Load*</include>
                 <include>io/raftqueue/benchmark/InterleavedComparison*</include>
                 <include>io/raftqueue/internal/jgroups/stack/Stacks*</include>
-                <include>io/raftqueue/internal/node/TestEngine*</include>
+                <include>io/raftqueue/internal/node/TestTransport*</include>
                 <include>META-INF/services/**</include>
               </includes>
             </configuration>

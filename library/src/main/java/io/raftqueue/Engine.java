@@ -1,22 +1,33 @@
 package io.raftqueue;
 
 /**
- * The implementation of Raft that elects the leader and replicates the log. All members of a cluster use the same one,
- * and a data directory records its engine. A backup of either engine can be restored on the other.
+ * The names that release 0.4.0 has for the {@link Transport}s. They select nothing else: every node runs the protocols
+ * of jgroups-raft.
  *
  * @since 0.4.0
  */
 public enum Engine {
-    /** RaftQueue's own consensus module. The default. */
-    BUILT_IN("built-in"),
+    /** {@link Transport#DIRECT}. */
+    BUILT_IN("built-in", Transport.DIRECT),
 
-    /** The protocols of jgroups-raft, on a JGroups channel. */
-    JGROUPS_RAFT("jgroups-raft");
+    /** {@link Transport#JGROUPS}. */
+    JGROUPS_RAFT("jgroups-raft", Transport.JGROUPS);
 
     private final String label;
+    private final Transport transport;
 
-    Engine(String label) {
+    Engine(String label, Transport transport) {
         this.label = label;
+        this.transport = transport;
+    }
+
+    /**
+     * Returns the transport that this name selects.
+     *
+     * @since 0.5.0
+     */
+    public Transport transport() {
+        return transport;
     }
 
     /** Returns the name in flags, properties and statistics: {@code built-in} or {@code jgroups-raft}. */

@@ -43,7 +43,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * directory.
      */
     static RaftNode temporary() {
-        return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")), Engine.BUILT_IN);
+        return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")), Transport.DIRECT);
     }
 
     /** Returns the unique id of this node. */
@@ -164,9 +164,10 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**
-     * Returns the handle of jgroups-raft, which on {@link Engine#BUILT_IN} is a facade:
-     * {@code node.unwrap(RaftHandle.class)}. The handle reports the actual leader, term and commit index, and supports
-     * role listeners. Unsupported methods throw an {@link UnsupportedOperationException} that names the alternative.
+     * Returns a handle on the node's jgroups-raft protocols: {@code node.unwrap(RaftHandle.class)}. The handle reports
+     * their leader, term, commit index and counters, and supports role listeners. Its {@code setAsync} takes only
+     * RaftQueue's own command format. Unsupported methods throw an {@link UnsupportedOperationException} that names the
+     * alternative.
      *
      * @throws IllegalArgumentException if this node does not support the type
      */

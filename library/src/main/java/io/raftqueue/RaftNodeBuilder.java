@@ -6,8 +6,8 @@ import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
-import io.raftqueue.internal.replica.runtime.EngineChoice;
 import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.TimeLimits;
@@ -57,7 +57,7 @@ public final class RaftNodeBuilder {
     private @Nullable Boolean fsync;
     private @Nullable Boolean jmx;
     private @Nullable Tls tls;
-    private @Nullable Engine engine;
+    private @Nullable Transport transport;
     private @Nullable StackSource stack;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
@@ -262,18 +262,28 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Sets the engine, which must be the same on every member. Defaults to that of the directory, and for a new or
-     * restored one to {@link Engine#BUILT_IN}.
+     * Sets how the members reach each other, which must be the same on all of them. Defaults to the transport of the
+     * directory, and for a new or restored one to {@link Transport#DIRECT}.
      *
-     * @since 0.4.0
+     * @since 0.5.0
      */
-    public RaftNodeBuilder engine(Engine engine) {
-        this.engine = SetterChecks.once("engine", this.engine, engine);
+    public RaftNodeBuilder transport(Transport transport) {
+        this.transport = SetterChecks.once("transport", this.transport, transport);
         return this;
     }
 
     /**
-     * Runs {@link Engine#JGROUPS_RAFT} on this JGroups stack instead of the shipped one. The node adds the Raft
+     * Sets the {@link #transport} by its older name.
+     *
+     * @param engine null for the default
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder engine(@Nullable Engine engine) {
+        return engine == null ? this : transport(engine.transport());
+    }
+
+    /**
+     * Uses {@link Transport#JGROUPS} with this stack instead of the shipped one. The node adds the Raft
      * protocols, so the stack must have none. Unless the XML says otherwise, its transport listens on
      * {@link #raftAddress} or {@link #bindAddress}, and diagnostics are off.
      *
@@ -289,7 +299,7 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Runs {@link Engine#JGROUPS_RAFT} on this channel. The node adds the Raft protocols, connects the channel to the
+     * Uses {@link Transport#JGROUPS} with this channel. The node adds the Raft protocols, connects the channel to the
      * group {@code raftqueue}, and closes it when it stops. Nodes find each other through the view, so
      * {@link #raftAddress} only names this node and opens no port. Cannot be combined with {@link #tls}: encrypt in the
      * stack instead.
@@ -322,10 +332,10 @@ public final class RaftNodeBuilder {
     }
 
     /** @param parent where the temporary directory is created */
-    static RaftNode temporary(Path parent, Engine engine) {
+    static RaftNode temporary(Path parent, Transport transport) {
         try {
             return new RaftNodeBuilder()
-                    .engine(engine)
+                    .transport(transport)
                     .directory(Files.createTempDirectory(parent, "raftqueue-"))
                     .standalone()
                     .deleteOnClose()
@@ -352,7 +362,7 @@ public final class RaftNodeBuilder {
      *
      * @throws IllegalStateException if a required setting is missing, if the directory belongs to another node or
      *     cluster or is in use by another process, if it is empty and no startup mode is set, or if the certificates of
-     *     {@link #tls} are unusable; also for the directory of another {@link #engine}, or an unusable JGroups stack
+     *     {@link #tls} are unusable; also for the directory of another {@link #transport}, or an unusable JGroups stack
      * @throws NodeFailedException if the directory is unreadable or corrupt
      * @throws UncheckedIOException if the directory cannot be created, or the node cannot bind its Raft address
      */
@@ -374,7 +384,7 @@ public final class RaftNodeBuilder {
             try {
                 return ReplicatedNode.start(
                         options,
-                        new EngineChoice(engine, stack),
+                        new TransportChoice(transport, stack),
                         electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
             } catch (UncheckedIOException e) {

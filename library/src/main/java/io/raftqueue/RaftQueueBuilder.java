@@ -108,6 +108,16 @@ public final class RaftQueueBuilder<T> {
     }
 
     /**
+     * See {@link RaftNodeBuilder#transport}.
+     *
+     * @since 0.5.0
+     */
+    public RaftQueueBuilder<T> transport(Transport transport) {
+        node.transport(transport);
+        return this;
+    }
+
+    /**
      * See {@link RaftNodeBuilder#engine}.
      *
      * @since 0.4.0

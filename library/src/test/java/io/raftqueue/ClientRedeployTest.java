@@ -44,11 +44,14 @@ class ClientRedeployTest {
     private static WeakReference<ClassLoader> deploy(String server) throws Exception {
         List<URL> classPath = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            if (!entry.contains("logback")) { // which the application would have to stop
+            // The application would have to stop Logback, and a client works without the jars of JGroups.
+            if (!Path.of(entry).getFileName().toString().matches("(logback|jgroups)-.*\\.jar")) {
                 classPath.add(Path.of(entry).toUri().toURL());
             }
         }
         try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            assertThatThrownBy(() -> loader.loadClass("org.jgroups.JChannel"))
+                    .isInstanceOf(ClassNotFoundException.class);
             Object application = loader.loadClass(Application.class.getName())
                     .getConstructor()
                     .newInstance();
@@ -58,7 +61,7 @@ class ClientRedeployTest {
     }
 
     @Test
-    void closedClientReleasesItsClassLoader() throws Exception {
+    void clientNeedsNoJGroupsAndReleasesItsClassLoader() throws Exception {
         assumeTrue(Runtime.getRuntime().maxMemory() < 16L << 30, "needs a heap that one array exceeds");
         ExecutorService requests = Executors.newSingleThreadExecutor();
         try (var node = RaftNode.temporary();

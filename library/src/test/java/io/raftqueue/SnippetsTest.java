@@ -85,7 +85,7 @@ class SnippetsTest {
 
     @Test
     void aTemporaryNodeLeavesNothingBehind() throws Exception {
-        try (RaftNode node = RaftNodeBuilder.temporary(data, Engine.BUILT_IN)) {
+        try (RaftNode node = RaftNodeBuilder.temporary(data, Transport.DIRECT)) {
             RaftQueue<String> queue = node.queue("test", PayloadCodec.string());
             queue.send("a");
             assertThat(queue.poll()).isEqualTo("a");

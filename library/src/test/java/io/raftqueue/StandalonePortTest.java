@@ -35,44 +35,44 @@ class StandalonePortTest {
         taken.close();
     }
 
-    private RaftNodeBuilder standalone(Engine engine) {
+    private RaftNodeBuilder standalone(Transport transport) {
         return RaftNode.builder()
-                .engine(engine)
+                .transport(transport)
                 .directory(directory)
                 .standalone()
                 .diskWatermarkBytes(0)
                 .jmx(false);
     }
 
-    private RaftNode startAfterCollision(Engine engine) {
+    private RaftNode startAfterCollision(Transport transport) {
         Iterator<Integer> ports = List.of(taken.getLocalPort(), FreePorts.one()).iterator();
-        return standalone(engine).freePorts(ports::next).start();
+        return standalone(transport).freePorts(ports::next).start();
     }
 
     @ParameterizedTest
     @EnumSource
-    void startsAndRestartsOnAnotherPort(Engine engine) throws Exception {
-        try (RaftNode node = startAfterCollision(engine)) {
+    void startsAndRestartsOnAnotherPort(Transport transport) throws Exception {
+        try (RaftNode node = startAfterCollision(transport)) {
             node.queue("orders", String.class).send("kept");
         }
-        try (RaftNode node = startAfterCollision(engine)) {
+        try (RaftNode node = startAfterCollision(transport)) {
             assertThat(node.queue("orders", String.class).poll()).isEqualTo("kept");
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void failsIfEveryPortIsTaken(Engine engine) {
-        assertThatThrownBy(standalone(engine).freePorts(taken::getLocalPort)::start)
+    void failsIfEveryPortIsTaken(Transport transport) {
+        assertThatThrownBy(standalone(transport).freePorts(taken::getLocalPort)::start)
                 .isInstanceOf(UncheckedIOException.class)
                 .hasRootCauseInstanceOf(BindException.class);
     }
 
     @ParameterizedTest
     @EnumSource
-    void neverReplacesAConfiguredAddress(Engine engine) {
+    void neverReplacesAConfiguredAddress(Transport transport) {
         String address = "localhost:" + taken.getLocalPort();
-        assertThatThrownBy(standalone(engine).raftAddress(address)::start)
+        assertThatThrownBy(standalone(transport).raftAddress(address)::start)
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("cannot listen on raft address " + address);
     }

@@ -10,7 +10,7 @@ import org.jgroups.fork.ForkChannel;
 import org.jgroups.raft.RaftHandle;
 
 /**
- * Three nodes on the jgroups-raft engine, in applications that already have a JGroups channel. Each node shares that
+ * Three nodes on the JGroups transport, in applications that already have a JGroups channel. Each node shares that
  * channel's transport, discovery and encryption through a fork, and opens no port of its own.
  *
  * <pre>

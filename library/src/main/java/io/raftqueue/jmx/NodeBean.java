@@ -37,6 +37,11 @@ record NodeBean(RaftNode node) implements NodeMXBean {
     }
 
     @Override
+    public String getTransport() {
+        return status().stats().getOrDefault("transport", NodeMXBean.super.getTransport());
+    }
+
+    @Override
     public String getEngine() {
         return status().stats().getOrDefault("engine", NodeMXBean.super.getEngine());
     }

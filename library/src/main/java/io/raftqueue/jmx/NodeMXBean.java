@@ -1,6 +1,7 @@
 package io.raftqueue.jmx;
 
 import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import java.util.List;
 import java.util.Map;
 
@@ -16,7 +17,13 @@ public interface NodeMXBean {
     @Description("The short id of the cluster this node belongs to; empty before it belongs to one")
     String getClusterId();
 
-    @Description("The engine of this node: built-in or jgroups-raft")
+    /** @since 0.5.0 */
+    @Description("How this node reaches the other members: direct or jgroups")
+    default String getTransport() {
+        return Transport.DIRECT.toString();
+    }
+
+    @Description("The older name of Transport: built-in for direct, jgroups-raft for jgroups. Both run jgroups-raft")
     default String getEngine() {
         return Engine.BUILT_IN.toString();
     }

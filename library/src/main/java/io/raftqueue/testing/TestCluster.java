@@ -1,9 +1,9 @@
 package io.raftqueue.testing;
 
-import io.raftqueue.Engine;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.PortableFiles;
@@ -34,13 +34,13 @@ import java.util.stream.IntStream;
 public final class TestCluster implements AutoCloseable {
     private static final long POLL_INTERVAL_MILLIS = 5;
 
-    private final Engine engine;
+    private final Transport transport;
     private final Path directory;
     private final List<String> members;
     private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
 
-    private TestCluster(Path directory, List<String> members, Engine engine) {
-        this.engine = engine;
+    private TestCluster(Path directory, List<String> members, Transport transport) {
+        this.transport = transport;
         this.directory = directory;
         this.members = members;
     }
@@ -51,17 +51,17 @@ public final class TestCluster implements AutoCloseable {
      * @param nodes 1 to 7
      */
     public static TestCluster start(int nodes) {
-        return start(nodes, Engine.BUILT_IN);
+        return start(nodes, Transport.DIRECT);
     }
 
-    static TestCluster start(int nodes, Engine engine) {
+    static TestCluster start(int nodes, Transport transport) {
         List<Integer> ports = LoopbackPorts.belowEphemeralRange(nodes);
         List<String> members = IntStream.range(0, nodes)
                 .mapToObj(i -> id(i + 1) + "=localhost:" + ports.get(i))
                 .toList();
         TestCluster cluster;
         try {
-            cluster = new TestCluster(Files.createTempDirectory("raftqueue-"), members, engine);
+            cluster = new TestCluster(Files.createTempDirectory("raftqueue-"), members, transport);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create a temporary directory: " + e.getMessage(), e);
         }
@@ -123,7 +123,7 @@ public final class TestCluster implements AutoCloseable {
                     + (running.containsKey(number) ? "it is running" : "the nodes are 1 to " + members.size()));
         }
         RaftNode node = RaftNode.builder()
-                .engine(engine)
+                .transport(transport)
                 .id(id(number))
                 .members(members.toArray(String[]::new))
                 .directory(directory.resolve(id(number)))

@@ -1,5 +1,5 @@
 <!--
-  The shipped stack of the jgroups-raft engine. The node adds its Raft protocols on top.
+  The shipped stack of the JGroups transport. The node adds its Raft protocols on top.
   Its only port is the node's Raft address. Raft does not wait for views, so a node starts alone and merges later.
 -->
 <config xmlns="urn:org:jgroups">

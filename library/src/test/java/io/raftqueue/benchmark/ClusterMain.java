@@ -5,7 +5,7 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.FreePorts;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -56,7 +56,7 @@ final class ClusterMain {
     private void start(Path directory, String[] startupArgs) throws InterruptedException {
         if (startupArgs[0].equals("join")) {
             nodes.add(RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .id("joiner")
                     .raftAddress("localhost:" + FreePorts.one())
                     .directory(directory.resolve("joiner"))
@@ -67,7 +67,7 @@ final class ClusterMain {
         for (String member : startupArgs) {
             String id = member.substring(0, member.indexOf('='));
             RaftNodeBuilder builder =
-                    RaftNode.builder().engine(TestEngine.SELECTED).id(id).directory(directory.resolve(id));
+                    RaftNode.builder().transport(TestTransport.SELECTED).id(id).directory(directory.resolve(id));
             nodes.add(builder.members(startupArgs).start());
         }
         for (RaftNode node : nodes) {

@@ -1,6 +1,6 @@
 package io.raftqueue.benchmark;
 
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -34,7 +34,7 @@ final class ClusterProcess implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx" + heapMegabytes + "m");
-        command.add("-Dtest.engine=" + TestEngine.SELECTED);
+        command.add("-Dtest.transport=" + TestTransport.SELECTED);
         for (String option : OPTIONS.split(" ")) {
             if (!option.isBlank()) {
                 command.add(option.replace("%s", name));

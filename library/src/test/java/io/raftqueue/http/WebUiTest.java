@@ -23,7 +23,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SampleSettings;
@@ -83,7 +83,7 @@ class WebUiTest {
             String id = "node0" + (i + 1);
             String http = "localhost:" + ports.get(3 + i);
             RaftNode node = RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .id(id)
                     .directory(directory.resolve(id))
                     .members(members)
@@ -812,7 +812,7 @@ class WebUiTest {
     @Test
     void queueAtItsShareOfTheHeapIsNamedWithTheRemedy() {
         try (RaftNode node = RaftNode.builder()
-                        .engine(TestEngine.SELECTED)
+                        .transport(TestTransport.SELECTED)
                         .standalone()
                         .directory(directory.resolve("small"))
                         .maxHeapBytes(16 << 20)

@@ -14,7 +14,7 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
  * Removes each hardening from the subclasses of jgroups-raft, and expects a deterministic test to fail. The mutants of
- * what both engines share are in {@code MutantsTest}.
+ * the consensus module around them are in {@code MutantsTest}.
  */
 @Tag("campaign")
 class HardeningMutantsTest {
@@ -67,6 +67,9 @@ class HardeningMutantsTest {
         VOTES_OF_OTHER_TERMS_COUNT(SCENARIOS, "HardenedElection", "header.currTerm() == raft.currentTerm()", "true"),
         LEARNERS_NEVER_VOTE(SCENARIOS, "HardenedElection", "voteAsLearner(message.getSrc(), header.currTerm());", ""),
         VOTES_WITH_BETTER_LOGS_COUNT(SCENARIOS, "HardenedElection", "getVotes().remove(voter);", ""),
+        DIRECT_VOTES_IGNORE_THE_LOG(
+                SCENARIOS, "RaftLink", "raft.host().isUpToDate(Objects.requireNonNull(receivedRequest))", "true"),
+        REFUSED_VOTES_COUNT(SCENARIOS, "JGroupsRaft", " && vote.granted()", ""),
         REMOVED_CANDIDATE_COUNTS_ITS_VOTE(SCENARIOS, "HardenedElection", "hardened.isVoter() ? 0 : 1", "0"),
         VIEW_CHANGES_DURING_A_ROUND(
                 PROTOCOLS + "logOfAVoterThatLeftTheViewStillCounts",
@@ -79,7 +82,7 @@ class HardeningMutantsTest {
         ANY_THREAD_CHANGES_THE_TERM(
                 PROTOCOLS + "otherThreadsChangeNothing",
                 "HardenedRaft",
-                "engineThread == Thread.currentThread()",
+                "raftThread == Thread.currentThread()",
                 "true"),
         FULL_DISK_GOES_UNNOTICED(
                 "consensus.FollowerResponsesTest#appendGetsNoResponseWhileTheDiskIsFull",

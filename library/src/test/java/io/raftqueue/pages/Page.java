@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 /** One Markdown page of the project. */
 public record Page(Path file, List<String> lines) {
     /** The project's root directory. */
-    public static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    public static final Path ROOT = Stream.iterate(Path.of("").toAbsolutePath(), Path::getParent)
+            .filter(directory -> Files.exists(directory.resolve("server-launcher")))
+            .findFirst()
+            .orElseThrow();
 
     private static final Pattern FENCE = Pattern.compile("```(\\w*)");
     private static final Pattern JAVADOC = Pattern.compile("<pre>\\{@code\\s(.*?)\\}</pre>", Pattern.DOTALL);
@@ -169,5 +172,13 @@ public record Page(Path file, List<String> lines) {
     @Override
     public String toString() {
         return ROOT.relativize(file).toString();
+    }
+
+    /** Returns the names that only the upgrade notes list, because newer ones have replaced them. */
+    public static List<String> olderNames() throws IOException {
+        return of("server-launcher/docs/upgrades.md").tables("## Older names of the transports").stream()
+                .flatMap(row -> code(row.get(2)).stream())
+                .map(name -> name.replaceFirst("\\(.*", ""))
+                .toList();
     }
 }

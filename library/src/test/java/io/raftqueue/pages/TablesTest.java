@@ -53,10 +53,12 @@ class TablesTest {
                 Page.of("library/docs/embedding.md").tables("## Bootstrap modes", "## Builder options")) {
             page.add(Page.code(row.get(0)).get(0).replaceFirst("\\(.*", ""));
         }
+        List<String> older = Page.olderNames();
         assertThat(Stream.of(RaftNodeBuilder.class.getDeclaredMethods())
                         .filter(method -> method.getReturnType() == RaftNodeBuilder.class)
                         .filter(method -> java.lang.reflect.Modifier.isPublic(method.getModifiers()))
-                        .map(Method::getName))
+                        .map(Method::getName)
+                        .filter(name -> !older.contains(name)))
                 .containsExactlyInAnyOrderElementsOf(page);
     }
 
@@ -78,6 +80,7 @@ class TablesTest {
                         .map(MBeanOperationInfo::getName)
                         .map(name -> name + "()")
                         .forEach(known::add);
+                known.removeAll(Page.olderNames());
                 assertThat(beans(rows).get(type)).isEqualTo(known);
             }
         }

@@ -1,7 +1,6 @@
 package io.raftqueue.stock;
 
 import io.raftqueue.internal.consensus.ConsensusProofs;
-import io.raftqueue.internal.consensus.SimulatedEngine;
 import io.raftqueue.internal.log.LogProofs;
 import io.raftqueue.internal.replica.ReplicaProofs;
 import java.util.ArrayList;
@@ -21,9 +20,9 @@ final class EngineTable {
      */
     record Row(String id, String defect, Proof.Schedule stock) {
 
-        /** The scenarios that fail if the defect occurs on that engine. Both have the same log and sessions. */
-        List<Proof> proofs(SimulatedEngine engine) {
-            List<Proof> proofs = new ArrayList<>(ConsensusProofs.of(id, engine));
+        /** The scenarios that fail if the defect occurs in RaftQueue. */
+        List<Proof> proofs() {
+            List<Proof> proofs = new ArrayList<>(ConsensusProofs.of(id));
             proofs.addAll(LogProofs.of(id));
             proofs.addAll(ReplicaProofs.of(id));
             return proofs;

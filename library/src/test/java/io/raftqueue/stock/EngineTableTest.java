@@ -2,7 +2,6 @@ package io.raftqueue.stock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,14 +21,12 @@ class EngineTableTest {
 
     @Test
     void jgroupsRaftHasEveryDefectAndRaftQueueHasNone(@TempDir Path directory) throws Exception {
-        StringBuilder table = new StringBuilder(
-                "\n| row | defect | stock jgroups-raft 1.1.4 | built-in engine | jgroups-raft engine |\n|---|---|---|---|---|\n");
+        StringBuilder table =
+                new StringBuilder("\n| row | defect | stock jgroups-raft 1.1.4 | RaftQueue |\n|---|---|---|---|\n");
         for (EngineTable.Row row : EngineTable.rows()) {
             table.append("| ").append(row.id()).append(" | ").append(row.defect());
             table.append(" | ").append(runOnStock(row, directory.resolve(row.id())));
-            for (SimulatedEngine engine : SimulatedEngine.values()) {
-                table.append(" | ").append(runOnRaftQueue(row, engine, directory.resolve(row.id() + "-" + engine)));
-            }
+            table.append(" | ").append(runOnRaftQueue(row, directory.resolve(row.id() + "-hardened")));
             table.append(" |\n");
         }
         System.out.println(table);
@@ -48,19 +45,19 @@ class EngineTableTest {
         }
     }
 
-    private String runOnRaftQueue(EngineTable.Row row, SimulatedEngine engine, Path directory) throws Exception {
-        if (row.proofs(engine).isEmpty()) {
+    private String runOnRaftQueue(EngineTable.Row row, Path directory) throws Exception {
+        if (row.proofs().isEmpty()) {
             unexpected.add(row.id() + " has no RaftQueue test");
         }
         int n = 0;
         List<String> results = new ArrayList<>();
-        for (Proof proof : row.proofs(engine)) {
+        for (Proof proof : row.proofs()) {
             Path proofDirectory = directory.resolveSibling(directory.getFileName() + "-" + n++);
             try {
                 proof.schedule().run(Files.createDirectory(proofDirectory));
                 results.add(proof.where());
             } catch (Exception | AssertionError e) {
-                unexpected.add(row.id() + " fails on " + engine + ": " + proof.where() + ": " + e);
+                unexpected.add(row.id() + " fails on RaftQueue: " + proof.where() + ": " + e);
                 results.add("RED: " + proof.where() + ": " + brief(e));
             }
         }

@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.Platform;
 import io.raftqueue.internal.platform.PortableFiles;
@@ -30,7 +30,7 @@ final class Demo implements AutoCloseable {
     private static final String EMPTY = "{\"Data\":{}}\n";
 
     private final PrintWriter out;
-    private final @Nullable Engine engine;
+    private final @Nullable Transport transport;
     private final NodeClient client = new NodeClient(TIMEOUT);
 
     @GuardedBy("this")
@@ -43,15 +43,15 @@ final class Demo implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    Demo(PrintWriter out, @Nullable Engine engine) throws IOException {
+    Demo(PrintWriter out, @Nullable Transport transport) throws IOException {
         this.out = out;
-        this.engine = engine;
+        this.transport = transport;
         this.directory = Files.createTempDirectory("raftqueue-demo-");
     }
 
     /** Runs all steps once. Returns whether every response was as expected. */
     boolean run() throws IOException, InterruptedException {
-        print("Starting three nodes in this JVM" + (engine == null ? "" : " on the " + engine + " engine")
+        print("Starting three nodes in this JVM" + (transport == null ? "" : " on the " + transport + " transport")
                 + ", with data in " + directory);
         configureNodes();
         for (Settings settings : nodes) {
@@ -102,7 +102,7 @@ final class Demo implements AutoCloseable {
                     List.of(),
                     List.of(),
                     null,
-                    new EngineSettings(engine, null),
+                    new TransportSettings(transport, null),
                     SecuritySettings.NONE));
         }
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.Transport;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.IOException;
@@ -14,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** Runs a three-node demo cluster in this JVM. */
 @Command(
         name = "demo",
-        customSynopsis = "queue demo [--once] [-engine=NAME]",
+        customSynopsis = "queue demo [--once] [-transport=NAME]",
         description = "Run a three-node cluster in this JVM and send and receive comments through every node. Uses free"
                 + " ports and a temporary directory. Runs until Ctrl-C, then deletes its data.",
         footer = {"", "Exit codes: 0 if all responses were as expected; 1 otherwise."})
@@ -25,9 +26,15 @@ final class DemoCommand implements Callable<Integer> {
     private boolean once;
 
     @Option(
+            names = {"-transport", "--transport"},
+            paramLabel = "NAME",
+            description = "direct or jgroups. Default: direct.")
+    private @Nullable String transport;
+
+    @Option(
             names = {"-engine", "--engine"},
             paramLabel = "NAME",
-            description = "built-in or jgroups-raft. Default: built-in.")
+            description = Flags.ENGINE_HELP)
     private @Nullable String engine;
 
     @Spec
@@ -36,7 +43,8 @@ final class DemoCommand implements Callable<Integer> {
     @Override
     public @Nullable Integer call() throws IOException, InterruptedException {
         var out = java.util.Objects.requireNonNull(spec).commandLine().getOut();
-        var demo = new Demo(out, EngineSettings.parse(OptionValue.text("engine", engine, System.getenv(), "")));
+        OptionValue<Transport> chosen = TransportSettings.choose(transport, engine, System.getenv());
+        var demo = new Demo(out, chosen == null ? null : chosen.value());
         Shutdown shutdown = Shutdown.onSignal(demo::close);
         try (demo) {
             boolean asExpected = demo.run();

@@ -19,6 +19,8 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The flags of a node. Flags that are not on the command line are read from the environment. */
 final class Flags {
+    static final String ENGINE_HELP = "The older name of -transport: built-in is direct, and jgroups-raft is jgroups.";
+
     private static final String VARIABLE_PREFIX = "RAFTQUEUE_";
     /**
      * Matches Kubernetes service variables such as RAFTQUEUE_PORT, RAFTQUEUE_SERVICE_HOST and
@@ -95,16 +97,24 @@ final class Flags {
     String electionTimeout;
 
     @Option(
+            names = {"-transport", "--transport"},
+            paramLabel = "NAME",
+            description =
+                    "How the nodes reach each other: direct or jgroups, the same on every node. Default: that of -dir, or direct.")
+    @Nullable
+    String transport;
+
+    @Option(
             names = {"-engine", "--engine"},
             paramLabel = "NAME",
-            description = "built-in or jgroups-raft, the same on every node. Default: that of -dir, or built-in.")
+            description = ENGINE_HELP)
     @Nullable
     String engine;
 
     @Option(
             names = {"-jgroups-stack", "--jgroups-stack"},
             paramLabel = "FILE",
-            description = "Run the jgroups-raft engine on this JGroups XML stack instead of the shipped one.")
+            description = "Use this JGroups XML stack as the transport.")
     @Nullable
     String jgroupsStack;
 

@@ -7,6 +7,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClientCredentials;
@@ -127,7 +128,7 @@ final class JoinTask implements Runnable {
                     return "it is not in a cluster yet";
                 }
             }
-            checkSameEngine();
+            checkSameTransport();
             response = client.post(peer, "/join", settings.joinBody());
         } catch (IOException e) {
             switchProtocol();
@@ -157,16 +158,18 @@ final class JoinTask implements Runnable {
         };
     }
 
-    /** Fails early, and also on a user's JGroups stack, where a node of the other engine only seems unreachable. */
-    private void checkSameEngine() throws IOException, InterruptedException {
+    /** Fails early, and also on a user's JGroups stack, where a node on the other transport only seems unreachable. */
+    private void checkSameTransport() throws IOException, InterruptedException {
         Response response = client.get(peer, "/stats");
         if (response.status() != 200 || !response.json().has("cluster")) {
             return; // the response to the join says what is wrong
         }
-        String engine =
-                response.json().path("engine").asText(Engine.BUILT_IN.toString()); // older releases have no other
-        if (!engine.equals(node.status().stats().get("engine"))) {
-            throw rejection("that cluster runs the " + engine + " engine: start this node with -engine=" + engine);
+        // Release 0.4.0 reports only the older name, and earlier ones have only the direct transport.
+        Transport used = response.json().path("engine").asText().equals(Engine.JGROUPS_RAFT.toString())
+                ? Transport.JGROUPS
+                : Transport.DIRECT;
+        if (!used.toString().equals(node.status().stats().get("transport"))) {
+            throw rejection("that cluster uses the " + used + " transport: start this node with -transport=" + used);
         }
     }
 

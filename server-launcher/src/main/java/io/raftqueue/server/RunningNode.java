@@ -100,7 +100,7 @@ record RunningNode(
         if (settings.protection().tls() != null) {
             builder.tls(settings.protection().tls());
         }
-        settings.engine().applyTo(builder);
+        settings.transport().applyTo(builder);
         HostPort bind = settings.raftBind();
         if (bind != null) {
             builder.bindAddress(bind.toString());

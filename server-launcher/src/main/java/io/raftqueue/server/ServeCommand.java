@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
             "       queue members [add ID HOST:PORT | remove ID | lead ID]",
             "       queue backup [FILE|DIR|-]",
             "       queue restore FILE DIR",
-            "       queue demo [--once] [-engine=NAME]",
+            "       queue demo [--once] [-transport=NAME]",
             "       queue log verify|dump DIR",
             "       queue recover|export DIR",
             "       queue import [--to=QUEUE] < lines.json",

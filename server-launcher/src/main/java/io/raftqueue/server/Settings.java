@@ -44,7 +44,7 @@ record Settings(
         List<String> hosts,
         List<String> members,
         @Nullable Duration electionTimeout,
-        EngineSettings engine,
+        TransportSettings transport,
         SecuritySettings protection) {
     static final String DEFAULT_RADDR = "localhost:3001";
     static final String DEFAULT_HADDR = "localhost:3000";
@@ -115,7 +115,7 @@ record Settings(
                         .map(member -> member.getKey() + "=" + member.getValue())
                         .toList(),
                 electionTimeout(OptionValue.text("election-timeout", flags.electionTimeout, environment, "")),
-                EngineSettings.of(flags, environment),
+                TransportSettings.of(flags, environment),
                 protection);
     }
 

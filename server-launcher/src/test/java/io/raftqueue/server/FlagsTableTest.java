@@ -21,8 +21,9 @@ class FlagsTableTest {
         List<List<String>> rows = Page.of("server-launcher/docs/configuration.md").tables("## Flags").stream()
                 .filter(row -> row.get(0).startsWith("`-"))
                 .toList();
+        List<String> older = Page.olderNames();
         List<OptionSpec> flags = Main.commandLine(Map.of()).getCommandSpec().options().stream()
-                .filter(flag -> !flag.usageHelp() && !flag.versionHelp())
+                .filter(flag -> !flag.usageHelp() && !flag.versionHelp() && !older.contains(flag.names()[0]))
                 .toList();
 
         assertThat(rows.stream().map(row -> row.get(0)))

@@ -46,7 +46,7 @@ class JoinThroughTest {
                 List.of(),
                 List.of(),
                 null,
-                new EngineSettings(null, null),
+                new TransportSettings(null, null),
                 SecuritySettings.NONE);
         new JoinTask(settings, peer, node, startedAsVoter, rejection -> {
                     throw new AssertionError(rejection);
@@ -116,7 +116,7 @@ class JoinThroughTest {
                 List.of(),
                 List.of(),
                 null,
-                new EngineSettings(null, null),
+                new TransportSettings(null, null),
                 new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
         var rejections = new LinkedBlockingQueue<String>();
         try (RaftNode first = RaftNode.builder()

@@ -80,8 +80,8 @@ public final class NodeProcess implements AutoCloseable {
         }
         var builder = new ProcessBuilder(command).directory(workingDirectory.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTQUEUE_"));
-        if (System.getProperty("test.engine") != null) {
-            builder.environment().put("RAFTQUEUE_ENGINE", System.getProperty("test.engine"));
+        if (System.getProperty("test.transport") != null) {
+            builder.environment().put("RAFTQUEUE_TRANSPORT", System.getProperty("test.transport"));
         }
         builder.environment().putAll(launch.environment());
         try {

@@ -1,6 +1,7 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.TimeText;
@@ -37,13 +38,21 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
 
+    private volatile @Nullable Transport transport;
     private volatile @Nullable Engine engine;
     private volatile @Nullable String jgroupsStack;
     private volatile @Nullable Duration electionTimeout;
     private volatile @Nullable DataSize maxHeap;
 
-    Optional<Engine> engine() {
-        return Optional.ofNullable(engine);
+    /** @throws IllegalArgumentException if the property contradicts its older name */
+    Optional<Transport> transport() {
+        Optional<Transport> named = Optional.ofNullable(transport);
+        Optional<Transport> older = Optional.ofNullable(engine).map(Engine::transport);
+        if (named.isPresent() && older.isPresent() && !named.equals(older)) {
+            throw new IllegalArgumentException("raftqueue.engine=" + engine + " contradicts raftqueue.transport="
+                    + transport + ": remove raftqueue.engine, which is the older name");
+        }
+        return named.or(() -> older);
     }
 
     Optional<String> jgroupsStack() {
@@ -114,6 +123,8 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     }
 
     private void bindOptions(Binder binder, BindHandler handler) {
+        binder.bind(PREFIX.append("transport"), Bindable.of(Transport.class), handler)
+                .ifBound(value -> transport = value);
         binder.bind(PREFIX.append("engine"), Bindable.of(Engine.class), handler).ifBound(value -> engine = value);
         binder.bind(PREFIX.append("jgroups-stack"), Bindable.of(String.class), handler)
                 .ifBound(value -> jgroupsStack = value);

@@ -106,7 +106,7 @@ class ProviderConfiguration {
             Optional.ofNullable(properties.bindAddress())
                     .filter(StringUtils::hasText)
                     .ifPresent(node::bindAddress);
-            added.engine().ifPresent(node::engine);
+            added.transport().ifPresent(node::transport);
             added.jgroupsStack().ifPresent(node::jgroupsStack);
             added.electionTimeout().ifPresent(node::electionTimeout);
             added.maxHeap().map(DataSize::toBytes).ifPresent(node::maxHeapBytes);

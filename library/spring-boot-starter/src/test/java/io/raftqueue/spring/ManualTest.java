@@ -41,6 +41,7 @@ class ManualTest {
         for (List<String> row : manual().tables("## Properties")) {
             Page.code(row.get(0)).forEach(name -> table.put(name, row.get(1).replace("`", "")));
         }
+        Page.olderNames().forEach(metadata::remove);
         assertThat(table).isNotEmpty().isEqualTo(metadata);
     }
 

@@ -107,14 +107,24 @@ class ModesTest {
     }
 
     @Test
-    void engineAndStackReachTheNode() throws Exception {
+    void transportAndStackReachTheNode() throws Exception {
         String data = "raftqueue.directory=" + directory.resolve("engine");
         assertThatThrownBy(() ->
                         applications.start(Greetings.class, data, "raftqueue.jgroups-stack=classpath:missing.xml"))
                 .hasStackTraceContaining("cannot read the JGroups stack classpath:missing.xml");
-        var application = applications.start(Greetings.class, data, "raftqueue.engine=jgroups-raft");
-        assertThat(application.getBean(RaftNode.class).status().stats()).containsEntry("engine", "jgroups-raft");
+        var application = applications.start(Greetings.class, data, "raftqueue.transport=jgroups");
+        assertThat(application.getBean(RaftNode.class).status().stats()).containsEntry("transport", "jgroups");
         assertRoundTrip(application);
+    }
+
+    @Test
+    void olderNameSelectsTheTransport() {
+        String data = "raftqueue.directory=" + directory.resolve("older");
+        String engine = "raftqueue.engine=jgroups-raft";
+        assertThatThrownBy(() -> applications.start(Greetings.class, data, engine, "raftqueue.transport=direct"))
+                .hasStackTraceContaining("remove raftqueue.engine");
+        var application = applications.start(Greetings.class, data, engine);
+        assertThat(application.getBean(RaftNode.class).status().stats()).containsEntry("transport", "jgroups");
     }
 
     @Test

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The core of Raft (paper, figure 2): granting and counting votes, appending and matching entries, and committing them.
- * There are two implementations, {@link #builtIn} and the protocols of jgroups-raft.
+ * The protocols of jgroups-raft implement it, in {@code internal.jgroups.raft}.
  *
- * <p>The rest of this package serves both, with what jgroups-raft lacks: election timers and pre-vote, heartbeats, flow
+ * <p>The rest of this package adds what jgroups-raft lacks: election timers and pre-vote, heartbeats, flow
  * control, the read index, cluster time and membership changes. It also checks the cluster, addressee and bounds of a
- * message before an engine sees it. All calls are made by the thread that drives {@link Consensus}.
+ * message before the engine sees it. All calls are made by the thread that drives {@link Consensus}.
  */
 public interface RaftEngine {
 
@@ -26,15 +26,11 @@ public interface RaftEngine {
         RaftEngine create(RaftHost host);
     }
 
-    static Factory builtIn() {
-        return host -> new BuiltInEngine(host.server);
-    }
-
     /** Called at the start, and after a leader's snapshot has replaced the log. */
-    default void onLogLoaded() {}
+    void onLogLoaded();
 
     /** Called when the leader or the configuration may have changed. */
-    default void onClusterChanged() {}
+    void onClusterChanged();
 
     /** Enters a newer term. The term and the vote are durable when this returns. */
     void enterTerm(long term, @Nullable UUID vote);
@@ -73,7 +69,5 @@ public interface RaftEngine {
     void commitTo(long index);
 
     /** Passes a committed entry to the state machine. */
-    default void apply(Entry entry, Consumer<Entry> stateMachine) {
-        stateMachine.accept(entry);
-    }
+    void apply(Entry entry, Consumer<Entry> stateMachine);
 }

@@ -45,6 +45,11 @@ public final class RaftHost {
         return progress == null ? 0 : progress.match;
     }
 
+    /** Whether the candidate's log is at least as up to date as this server's. */
+    public boolean isUpToDate(RaftMessage.VoteRequest request) {
+        return server.election.isUpToDate(request.lastIndex(), request.lastTerm());
+    }
+
     public void send(UUID to, RaftMessage message) {
         server.send(to, message);
     }

@@ -24,9 +24,10 @@ public sealed interface RaftMessage {
      */
     record VoteRequest(long term, long lastIndex, long lastTerm, boolean transfer) implements RaftMessage {}
 
+    /** A vote on the direct transport: the voter has compared the logs. */
     record VoteResponse(long term, boolean granted) implements RaftMessage {}
 
-    /** A vote of jgroups-raft, in which the candidate compares the logs: it names the voter's last entry. */
+    /** A vote on a JGroups stack: it names the voter's last entry, and the candidate compares the logs. */
     record VoteWithLog(long term, long lastIndex, long lastTerm) implements RaftMessage {}
 
     /**

@@ -5,11 +5,6 @@ package io.raftqueue.internal.consensus;
  * enabled in production.
  */
 class RaftRules {
-    /** A follower truncates its log at the first entry whose term differs (paper, figure 2, AppendEntries 3). */
-    boolean comparesEveryTerm() {
-        return true;
-    }
-
     /**
      * A follower acknowledges and commits only entries that it has verified against this term's leader (figure 2,
      * AppendEntries 5).
@@ -18,18 +13,8 @@ class RaftRules {
         return true;
     }
 
-    /** The leader's copy of an entry counts only once it is durable (thesis 10.2.1). */
-    boolean selfCountsOnlyWhenDurable() {
-        return true;
-    }
-
     /** A follower acknowledges an entry only once it is durable. */
     boolean followersAckOnlyDurable() {
-        return true;
-    }
-
-    /** Only entries of the current term are committed by counting replicas (paper, 5.4.2). */
-    boolean commitsOnlyCurrentTerm() {
         return true;
     }
 
@@ -45,16 +30,6 @@ class RaftRules {
 
     /** A server votes only for candidates whose log is at least as up to date as its own (paper, 5.4.1). */
     boolean votersCompareLogs() {
-        return true;
-    }
-
-    /** One vote per term (paper, 5.2). */
-    boolean votesOnce() {
-        return true;
-    }
-
-    /** Votes of another term do not count. */
-    boolean dropsVotesOfOtherTerms() {
         return true;
     }
 

@@ -1,5 +1,5 @@
 /**
- * A deterministic Raft implementation with no threads, clock, I/O or randomness of its own, following Ongaro and
+ * Raft around the protocols of jgroups-raft, with no threads, clock, I/O or randomness of its own, following Ongaro and
  * Ousterhout's paper and Ongaro's thesis.
  *
  * <p>Start with {@link io.raftqueue.internal.consensus.Consensus}, the entry point, and
@@ -8,7 +8,7 @@
  * advances the commit index, and {@code FollowerLog}, its counterpart on followers; {@code Replication} and
  * {@code FollowerProgress} (replication to one follower); {@code LeaderReads} and {@code Reads} (ReadIndex);
  * {@code ConfigurationChange}. They leave votes, appends and commits to a
- * {@link io.raftqueue.internal.consensus.RaftEngine}, such as {@code BuiltInEngine}.
+ * {@link io.raftqueue.internal.consensus.RaftEngine}, which runs the protocols of jgroups-raft.
  * The caller provides a {@link io.raftqueue.internal.consensus.RaftStorage}, a
  * {@link io.raftqueue.internal.consensus.RaftOutbox} and a {@link io.raftqueue.internal.consensus.ConsensusListener}.
  *

@@ -1,29 +1,63 @@
 package io.raftqueue.internal.jgroups;
 
 import io.raftqueue.Role;
+import io.raftqueue.internal.jgroups.raft.HostNode;
+import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+import io.raftqueue.internal.jgroups.stack.NodeStack;
+import io.raftqueue.internal.log.SegmentedLog;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.jgroups.raft.RaftHandle;
 import org.jspecify.annotations.Nullable;
 
-/** The JGroups channel of a node. Connecting it starts the node; closing it stops the node's threads and connections. */
-public interface NodeChannel extends AutoCloseable {
-    void connect() throws Exception;
+/**
+ * The JGroups channel of a node: the protocols of jgroups-raft on top of its transport. Connecting it starts the node;
+ * closing it stops the node's threads and connections. Thread-safe.
+ */
+public final class NodeChannel implements AutoCloseable {
+    private final NodeStack stack;
+    private final JGroupsRaft engine;
+    private final HostNode node;
+    private final RaftHandle handle;
+
+    public NodeChannel(NodeStack stack, JGroupsRaft engine, HostNode node, SegmentedLog log) throws Exception {
+        this.stack = stack;
+        this.engine = engine;
+        this.node = node;
+        stack.add(engine.protocols());
+        this.handle = engine.attach(stack.channel(), node, log);
+    }
+
+    public void connect() throws Exception {
+        stack.connect(node::stop);
+        node.start();
+    }
 
     /** Notifies the role listeners of jgroups-raft. There are no notifications after {@link Role#SHUTDOWN}. */
-    void roleChanged(Role to);
+    public void roleChanged(Role to) {
+        engine.protocol().roleChanged(to);
+    }
 
     /**
      * Returns the handle if it has the requested type, so that callers need not depend on JGroups.
      *
      * @param callbacks runs its listeners, and completes its futures
      */
-    <T> @Nullable T unwrap(Class<T> type, Executor callbacks);
+    public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
+        engine.protocol().setCallbacks(callbacks);
+        return type.isInstance(handle) ? type.cast(handle) : null;
+    }
 
-    /** Returns an MBean for each protocol that carries the node's messages, by the protocol's name. */
-    default Map<String, Object> protocolBeans() {
-        return Map.of();
+    /** Returns an MBean for each protocol that the node's messages cross, by the protocol's name. */
+    public Map<String, Object> protocolBeans() {
+        Map<String, Object> beans = new LinkedHashMap<>();
+        stack.protocols().forEach(protocol -> beans.put(protocol.getName(), new ProtocolBean(protocol)));
+        return beans;
     }
 
     @Override
-    void close();
+    public void close() {
+        stack.close();
+    }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * LOCK                        held while open; names the owner
  * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook;
- *                             3 and 4: see {@link StoredEngine}
+ *                             3 and 4: see {@link StoredTransport}
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
  * durable                     {@link DurableWatermark}: the durable watermark of the log
@@ -75,12 +75,15 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Opens the directory for a node that is about to run.
+     * Opens the directory for a node that is about to be used.
      *
-     * @param engineCheck called before anything is changed, if the directory is in a cluster; throws to refuse its engine
+     * @param transportCheck called before anything is changed, if the directory is in a cluster; throws to refuse it
      */
     public static DataDirectory open(
-            DiskDirectory disk, String nodeName, Supplier<UUID> uuids, @Nullable Consumer<StoredEngine> engineCheck) {
+            DiskDirectory disk,
+            String nodeName,
+            Supplier<UUID> uuids,
+            @Nullable Consumer<StoredTransport> transportCheck) {
         boolean opened = false;
         try {
             String process = "process " + ProcessHandle.current().pid();
@@ -88,7 +91,8 @@ public final class DataDirectory implements AutoCloseable {
             if (holder != null) {
                 throw new DirectoryInUseException(disk.path(), holder);
             }
-            IdentityFile identity = DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids, engineCheck));
+            IdentityFile identity =
+                    DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids, transportCheck));
             opened = true;
             return new DataDirectory(disk, identity);
         } catch (IOException e) {
@@ -101,16 +105,19 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private static IdentityFile openLocked(
-            DiskDirectory disk, String nodeName, Supplier<UUID> uuids, @Nullable Consumer<StoredEngine> engineCheck)
+            DiskDirectory disk,
+            String nodeName,
+            Supplier<UUID> uuids,
+            @Nullable Consumer<StoredTransport> transportCheck)
             throws IOException {
         disk.sync(); // directory entries left by a killed process may not be durable yet
         List<String> names = disk.list();
-        StoredEngine engine = checkFormat(disk, names);
-        if (engineCheck != null && names.contains(IdentityFile.NAME)) {
+        StoredTransport transport = checkFormat(disk, names);
+        if (transportCheck != null && names.contains(IdentityFile.NAME)) {
             NodeIdentity stored = IdentityFile.read(disk);
-            // A restored directory starts a new cluster, which may run either engine.
+            // A restored directory starts a new cluster, which may use either transport.
             if (stored.clusterId() != null && !stored.bootstrapPending()) {
-                engineCheck.accept(engine);
+                transportCheck.accept(transport);
             }
         }
         for (String name : names) {
@@ -173,13 +180,13 @@ public final class DataDirectory implements AutoCloseable {
         disk.sync();
     }
 
-    static StoredEngine checkFormat(DiskDirectory disk, List<String> names) throws IOException {
+    static StoredTransport checkFormat(DiskDirectory disk, List<String> names) throws IOException {
         if (!names.contains(FORMAT_FILE)) {
             if (names.contains(IdentityFile.NAME)) {
                 throw new CorruptLogException(
                         disk, FORMAT_FILE, -1, "it is missing, though there is " + IdentityFile.NAME);
             }
-            return StoredEngine.BUILT_IN;
+            return StoredTransport.DIRECT;
         }
         String line;
         try (DiskFile file = disk.open(FORMAT_FILE)) {
@@ -195,18 +202,18 @@ public final class DataDirectory implements AutoCloseable {
         if (format < 1) {
             throw new CorruptLogException(disk, FORMAT_FILE, 0, "it names no format");
         }
-        return StoredEngine.ofFormat(format);
+        return StoredTransport.ofFormat(format);
     }
 
-    /** Reads the engine that last ran on a directory; the built-in one if none did. */
-    public static StoredEngine engineOf(DiskDirectory disk) throws IOException {
+    /** Reads the transport that a directory last used; the direct one if it is new. */
+    public static StoredTransport transportOf(DiskDirectory disk) throws IOException {
         return checkFormat(disk, disk.list());
     }
 
-    /** Durably records the engine that is about to run. */
-    public void recordEngine(StoredEngine engine) throws IOException {
-        if (engine != engineOf(disk)) {
-            writeFormat(disk, engine.format);
+    /** Durably records the transport that is about to be used. */
+    public void recordTransport(StoredTransport transport) throws IOException {
+        if (transport != transportOf(disk)) {
+            writeFormat(disk, transport.format);
         }
     }
 
@@ -254,7 +261,7 @@ public final class DataDirectory implements AutoCloseable {
                 throw new WrongDirectoryException("data directory " + disk.path() + " holds no data of a cluster");
             }
             // An older release would resume in the old cluster and drop the new one.
-            writeFormat(disk, engineOf(disk).format);
+            writeFormat(disk, transportOf(disk).format);
             // Skip past lost ids first. After a crash here, ids jump ahead in the old cluster, which is harmless.
             RestoredFile.create(disk);
             identity.adoptCluster(clusterId, true);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's write-ahead log. {@code append}, {@code truncateFrom}, {@code saveTermAndVote} and {@code draftSnapshot} are
  * confined to the Raft thread; {@link #sync()} to one other (or the same); any thread may read. jgroups-raft sees it
- * through {@code internal.jgroups.EngineLog}.
+ * through {@code internal.jgroups.raft.ReadOnlyLog}.
  *
  * <p>Any disk error is fatal: {@link #failure()} is set before the exception is thrown, and from then on every mutating
  * call throws. Only a {@link NoSpaceException} leaves the log unchanged.

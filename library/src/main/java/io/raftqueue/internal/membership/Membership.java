@@ -67,7 +67,7 @@ public final class Membership {
     private final Reachability reachability;
     private final MessageFilter filter;
     private final Discovery discovery;
-    private final EngineConflicts engines;
+    private final TransportConflicts transports;
     private final MembershipRequests requests;
     private final MembershipChanges changes;
     private final FormatLevels formats;
@@ -117,7 +117,7 @@ public final class Membership {
         this.reachability = new Reachability(consensus, health, peers);
         this.filter = new MessageFilter(self, cluster, peers);
         this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::bootstrap);
-        this.engines = new EngineConflicts(self, network, cluster, discovery);
+        this.transports = new TransportConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
         this.changes = new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability);
@@ -164,7 +164,7 @@ public final class Membership {
 
     /** Runs discovery, and advances joins and removals. Call it regularly. */
     public void tick(long now) {
-        MembershipException conflict = engines.check();
+        MembershipException conflict = transports.check();
         if (conflict != null) {
             replica.fatal(conflict);
             return;

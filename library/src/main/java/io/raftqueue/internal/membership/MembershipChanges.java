@@ -252,10 +252,10 @@ final class MembershipChanges {
                         && m.voter()
                         && m.raftAddress().equals(task.request.raftAddress()));
         if (now - task.since >= HELLO_LIMIT_NANOS || now - task.deadline >= 0) {
-            // Not earlier: the node may have been restarted with the right engine since the last connection.
-            String otherEngine = reachability.engineConflict(task.request.raftAddress());
-            if (otherEngine != null) {
-                return conflict(otherEngine);
+            // Not earlier: the node may have been restarted with the right transport since the last connection.
+            String otherTransport = reachability.transportConflict(task.request.raftAddress());
+            if (otherTransport != null) {
+                return conflict(otherTransport);
             }
             if (member) {
                 return new Verdict(Outcome.DONE, "");

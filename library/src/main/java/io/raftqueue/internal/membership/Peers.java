@@ -82,12 +82,12 @@ final class Peers {
         return network.connectionProblem(raftAddress);
     }
 
-    /** Returns why the node at this address cannot join, if it runs the other engine; otherwise null. */
+    /** Returns why the node at this address cannot join, if it uses the other transport; otherwise null. */
     @Nullable
-    String engineConflict(String raftAddress) {
-        return network.runsOtherEngine(raftAddress)
-                ? "this cluster runs the " + network.engine() + " engine, and the node at " + raftAddress
-                        + " does not: " + EngineConflicts.remedy(network.engine())
+    String transportConflict(String raftAddress) {
+        return network.usesOtherTransport(raftAddress)
+                ? "this cluster uses the " + network.transport() + " transport, and the node at " + raftAddress
+                        + " does not: " + TransportConflicts.remedy(network.transport())
                 : null;
     }
 

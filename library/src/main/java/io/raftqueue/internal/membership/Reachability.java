@@ -77,7 +77,7 @@ public final class Reachability {
     }
 
     @Nullable
-    String engineConflict(String raftAddress) {
-        return peers.engineConflict(raftAddress);
+    String transportConflict(String raftAddress) {
+        return peers.transportConflict(raftAddress);
     }
 }

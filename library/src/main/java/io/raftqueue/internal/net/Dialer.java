@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
@@ -30,7 +30,7 @@ final class Dialer {
 
     private static final long TLS_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final Engine engine;
+    private final Transport transport;
     private final HostPort address;
     private final long processId;
     private final PeerLink.SocketFactory sockets;
@@ -46,13 +46,13 @@ final class Dialer {
     boolean claims;
 
     Dialer(
-            Engine engine,
+            Transport transport,
             HostPort address,
             long processId,
             PeerLink.SocketFactory sockets,
             @Nullable NodeTls tls,
             boolean data) {
-        this.engine = engine;
+        this.transport = transport;
         this.address = address;
         this.processId = processId;
         this.sockets = sockets;
@@ -70,7 +70,7 @@ final class Dialer {
         if (tls != null) {
             try {
                 return connectTls(tls, onOpening, HANDSHAKE_TIMEOUT_MS);
-            } catch (OtherEngineException e) {
+            } catch (OtherTransportException e) {
                 throw e;
             } catch (IOException e) {
                 tlsFailure = tls.reason(e);
@@ -122,7 +122,7 @@ final class Dialer {
             if (keepAlive < 0) {
                 throw new EOFException("it closed the connection after the handshake: see its log");
             }
-            KeepAlive.checkEngine(engine, (byte) keepAlive);
+            KeepAlive.checkTransport(transport, (byte) keepAlive);
             return new PeerChannel(open, secure, KeepAlive.level((byte) keepAlive));
         } catch (IOException | RuntimeException e) {
             open.close();
@@ -131,7 +131,7 @@ final class Dialer {
     }
 
     private byte[] greeting() {
-        return claims ? Frames.claim(engine, processId) : Frames.greeting(engine, processId);
+        return claims ? Frames.claim(transport, processId) : Frames.greeting(transport, processId);
     }
 
     /** Tries each of the host's addresses, because some may be unreachable. */

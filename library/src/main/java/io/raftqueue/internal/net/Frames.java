@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.wire.ByteParts;
 import java.io.DataInputStream;
@@ -14,11 +14,11 @@ import java.util.zip.CRC32C;
  * other side sends one byte every half second while it receives data (see {@link KeepAlive}):
  *
  * <pre>
- * greeting  'R' 'Q' engine(1) version(1) processId(8)
+ * greeting  'R' 'Q' transport(1) version(1) processId(8)
  * frame     length(4) crc32c-of-payload(4) payload(length)
  * </pre>
  *
- * The engine is 'P' for the built-in one and 'J' for jgroups-raft, or that letter in lower case in a {@link #claim}.
+ * The transport is 'P' for the direct one and 'J' for JGroups, or that letter in lower case in a {@link #claim}.
  *
  * <p>The process id is a random number of the process that connected: see {@link DuplicateProcesses}. Malformed data
  * closes the connection. The sender then reconnects, and Raft retransmits.
@@ -33,34 +33,34 @@ public final class Frames {
 
     private Frames() {}
 
-    public static byte[] greeting(Engine engine, long processId) {
-        return greeting(letter(engine), processId);
+    public static byte[] greeting(Transport transport, long processId) {
+        return greeting(letter(transport), processId);
     }
 
-    /** The greeting for a node that runs the other engine at the address of a member. It may have lost its disk. */
-    static byte[] claim(Engine engine, long processId) {
-        return greeting(Character.toLowerCase(letter(engine)), processId);
+    /** The greeting for a node that uses the other transport at the address of a member. It may have lost its disk. */
+    static byte[] claim(Transport transport, long processId) {
+        return greeting(Character.toLowerCase(letter(transport)), processId);
     }
 
-    private static byte[] greeting(char engine, long processId) {
+    private static byte[] greeting(char transport, long processId) {
         return ByteBuffer.allocate(4 + Long.BYTES)
-                .put(new byte[] {'R', 'Q', (byte) engine, VERSION})
+                .put(new byte[] {'R', 'Q', (byte) transport, VERSION})
                 .putLong(processId)
                 .array();
     }
 
-    private static char letter(Engine engine) {
-        return engine == Engine.BUILT_IN ? 'P' : 'J';
+    private static char letter(Transport transport) {
+        return transport == Transport.DIRECT ? 'P' : 'J';
     }
 
-    public static long readGreeting(Engine engine, DataInputStream in) throws IOException {
+    public static long readGreeting(Transport transport, DataInputStream in) throws IOException {
         byte[] actual = new byte[4];
         in.readFully(actual);
         if (actual[0] != 'R' || actual[1] != 'Q' || "PJpj".indexOf(actual[2]) < 0) {
             throw new IOException("not a RaftQueue peer");
         }
-        if (Character.toUpperCase(actual[2]) != letter(engine)) {
-            throw new OtherEngineException(engine, Character.isLowerCase(actual[2]));
+        if (Character.toUpperCase(actual[2]) != letter(transport)) {
+            throw new OtherTransportException(transport, Character.isLowerCase(actual[2]));
         }
         if (actual[3] != VERSION) {
             throw new IOException("peer protocol version " + actual[3] + ", this node speaks " + VERSION);

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
 import java.io.EOFException;
@@ -52,9 +52,9 @@ final class InboundConnection {
      * Performs the TLS handshake if the node has certificates. A plaintext connection is then rejected, unless the node
      * is migrating to or from TLS.
      */
-    KeepAlive open(Engine engine, @Nullable NodeTls certificates, int millis) throws IOException {
+    KeepAlive open(Transport transport, @Nullable NodeTls certificates, int millis) throws IOException {
         if (certificates == null) {
-            return new KeepAlive(engine, socket.getInputStream(), socket.getOutputStream());
+            return new KeepAlive(transport, socket.getInputStream(), socket.getOutputStream());
         }
         PushbackInputStream in = new PushbackInputStream(socket.getInputStream());
         int first = in.read();
@@ -65,14 +65,14 @@ final class InboundConnection {
         if (first == TLS_HANDSHAKE) {
             TlsConnection secure = certificates.accept(socket, in, millis);
             tls = secure;
-            return new KeepAlive(engine, secure.input(), secure.output());
+            return new KeepAlive(transport, secure.input(), secure.output());
         }
         if (!certificates.allowsPlaintext()) {
             throw new SSLHandshakeException(
                     "it connected without TLS: start that node with a certificate; while a cluster migrates to "
                             + "TLS, its nodes may accept both (prefer)");
         }
-        return new KeepAlive(engine, in, socket.getOutputStream());
+        return new KeepAlive(transport, in, socket.getOutputStream());
     }
 
     /** Sends a keepalive on behalf of the reader thread, which sends none while it is busy. */

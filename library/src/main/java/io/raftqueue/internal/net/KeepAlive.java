@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Reads an accepted connection, and periodically writes back a one-byte keepalive. The byte is the format level that
  * this node can read (see {@link CommandCodec#LEVEL}). The first release sent 0, and ignored the byte.
- * The jgroups-raft engine sets its highest bit.
+ * The JGroups transport sets its highest bit.
  */
 final class KeepAlive extends FilterInputStream {
     static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -20,19 +20,19 @@ final class KeepAlive extends FilterInputStream {
     /** The JDK keeps a direct buffer of this size for each thread that has read a channel. */
     static final int MAX_READ_BYTES = 128 << 10;
 
-    private static final int JGROUPS_RAFT_BIT = 0x80;
+    private static final int JGROUPS_BIT = 0x80;
 
     /** Larger values are text or TLS records, of a server that is not a node. */
     private static final int MAX_LEVEL = 19;
 
-    private final Engine engine;
+    private final Transport transport;
     private final OutputStream out;
     /** The first keepalive is due immediately. */
     private final AtomicLong lastSentAt = new AtomicLong(System.nanoTime() - INTERVAL_NANOS);
 
-    KeepAlive(Engine engine, InputStream in, OutputStream out) {
+    KeepAlive(Transport transport, InputStream in, OutputStream out) {
         super(in);
-        this.engine = engine;
+        this.transport = transport;
         this.out = out;
     }
 
@@ -56,18 +56,18 @@ final class KeepAlive extends FilterInputStream {
 
     /** Returns the format level that the sender of this keepalive can read. */
     static int level(byte keepAlive) {
-        return Math.max(CommandCodec.LEVEL_1, keepAlive & (JGROUPS_RAFT_BIT - 1));
+        return Math.max(CommandCodec.LEVEL_1, keepAlive & (JGROUPS_BIT - 1));
     }
 
-    /** Throws if this first keepalive of a connection is from a node of the other engine. */
-    static void checkEngine(Engine engine, byte keepAlive) throws OtherEngineException {
-        if ((keepAlive & JGROUPS_RAFT_BIT) != bit(engine) && level(keepAlive) <= MAX_LEVEL) {
-            throw new OtherEngineException(engine, false);
+    /** Throws if this first keepalive of a connection is from a node of the other transport. */
+    static void checkTransport(Transport transport, byte keepAlive) throws OtherTransportException {
+        if ((keepAlive & JGROUPS_BIT) != bit(transport) && level(keepAlive) <= MAX_LEVEL) {
+            throw new OtherTransportException(transport, false);
         }
     }
 
-    private static int bit(Engine engine) {
-        return engine == Engine.BUILT_IN ? 0 : JGROUPS_RAFT_BIT;
+    private static int bit(Transport transport) {
+        return transport == Transport.DIRECT ? 0 : JGROUPS_BIT;
     }
 
     /** Returns when this side last received bytes or was busy with them, to within {@link #INTERVAL_NANOS}. */
@@ -80,7 +80,7 @@ final class KeepAlive extends FilterInputStream {
         long now = System.nanoTime();
         long last = lastSentAt.get();
         if (now - last >= INTERVAL_NANOS && lastSentAt.compareAndSet(last, now)) {
-            out.write(CommandCodec.LEVEL | bit(engine));
+            out.write(CommandCodec.LEVEL | bit(transport));
         }
     }
 }

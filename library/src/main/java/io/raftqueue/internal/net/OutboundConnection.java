@@ -1,7 +1,7 @@
 package io.raftqueue.internal.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -25,7 +25,7 @@ final class OutboundConnection implements AutoCloseable {
 
     private static final int CHECK_MILLIS = 250;
 
-    private final Engine engine;
+    private final Transport transport;
     private final PeerChannel peer;
     private final FrameQueue queue;
     private final LongSupplier clock;
@@ -48,9 +48,9 @@ final class OutboundConnection implements AutoCloseable {
     private @Nullable IOException failure;
 
     /** @param buffer belongs to this connection until it is closed */
-    OutboundConnection(Engine engine, PeerChannel peer, FrameQueue queue, ByteBuffer buffer, LongSupplier clock)
+    OutboundConnection(Transport transport, PeerChannel peer, FrameQueue queue, ByteBuffer buffer, LongSupplier clock)
             throws IOException {
-        this.engine = engine;
+        this.transport = transport;
         this.clock = clock;
         this.keepAlives = new KeepAliveMonitor(clock.getAsLong());
         this.peer = peer;
@@ -112,7 +112,7 @@ final class OutboundConnection implements AutoCloseable {
             blocked = writer.isBlocked();
             if (failure != null) {
                 if (formatLevel == 0) {
-                    readKeepAlives(); // a node of the other engine says so before it closes the connection
+                    readKeepAlives(); // a node of the other transport says so before it closes the connection
                 }
                 throw failure;
             }
@@ -154,7 +154,7 @@ final class OutboundConnection implements AutoCloseable {
     }
 
     /** Reads the keepalives. Returns why the connection has ended, or null if it has not. */
-    private @Nullable String readKeepAlives() throws OtherEngineException {
+    private @Nullable String readKeepAlives() throws OtherTransportException {
         boolean received = false;
         try {
             for (int count = peer.read(readBuffer); count != 0; count = peer.read(readBuffer)) {
@@ -162,12 +162,12 @@ final class OutboundConnection implements AutoCloseable {
                     return "the peer closed the connection";
                 }
                 if (formatLevel == 0) {
-                    KeepAlive.checkEngine(engine, readBuffer[0]);
+                    KeepAlive.checkTransport(transport, readBuffer[0]);
                 }
                 formatLevel = KeepAlive.level(readBuffer[count - 1]);
                 received = true;
             }
-        } catch (OtherEngineException e) {
+        } catch (OtherTransportException e) {
             throw e;
         } catch (IOException e) {
             return e.toString();

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.wire.ByteParts;
@@ -30,7 +30,7 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
 
-    private final Engine engine;
+    private final Transport transport;
     private final HostPort bind;
     private final boolean anyInterface;
     private final long processId;
@@ -50,25 +50,25 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
      * @param tls this node's certificates; null for unauthenticated connections
      */
     public PeerConnections(
-            Engine engine,
+            Transport transport,
             HostPort bind,
             boolean anyInterface,
             long processId,
             @Nullable NodeTls tls,
             PeerPort.Listener listener) {
-        this(engine, bind, anyInterface, processId, tls, listener, Thread::start);
+        this(transport, bind, anyInterface, processId, tls, listener, Thread::start);
     }
 
     /** For tests: {@code starter} starts the threads, and may fail. */
     public PeerConnections(
-            Engine engine,
+            Transport transport,
             HostPort bind,
             boolean anyInterface,
             long processId,
             @Nullable NodeTls tls,
             PeerPort.Listener listener,
             Consumer<Thread> starter) {
-        this.engine = engine;
+        this.transport = transport;
         this.tls = tls;
         this.bind = bind;
         this.anyInterface = anyInterface;
@@ -80,7 +80,7 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
     /** Binds the port, so that a port in use is reported before anything else starts. */
     public void listen() throws IOException {
         port = new PeerPort(
-                engine, anyInterface ? new InetSocketAddress(bind.port()) : bind.resolve(), tls, listener, starter);
+                transport, anyInterface ? new InetSocketAddress(bind.port()) : bind.resolve(), tls, listener, starter);
     }
 
     public void open() {
@@ -140,7 +140,7 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
         try {
             return linkMap.computeIfAbsent(address, a -> {
                 PeerLink link = new PeerLink(
-                        engine,
+                        transport,
                         to,
                         processId,
                         PeerConnections::connect,
@@ -183,9 +183,9 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
     }
 
     @Override
-    public boolean runsOtherEngine(String address) {
+    public boolean usesOtherTransport(String address) {
         PeerLink link = links.get(address);
-        return link != null && link.runsOtherEngine();
+        return link != null && link.usesOtherTransport();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -39,10 +39,10 @@ public record PeerEndpoint(
     }
 
     /** Binds the port, but accepts no connections yet. */
-    public PeerConnections listen(Engine engine, PeerPort.Listener listener) throws IOException {
+    public PeerConnections listen(Transport transport, PeerPort.Listener listener) throws IOException {
         boolean any = bind.host().isEmpty();
         HostPort at = any ? new HostPort("localhost", bind.port()) : bind;
-        var connections = new PeerConnections(engine, at, any, processId, tls, listener);
+        var connections = new PeerConnections(transport, at, any, processId, tls, listener);
         try {
             connections.listen();
         } catch (IOException e) {

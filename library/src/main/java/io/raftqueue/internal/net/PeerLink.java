@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
@@ -32,7 +32,7 @@ public final class PeerLink {
     private static final long MAX_BACKOFF_MS = 500;
     private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Engine engine;
+    private final Transport transport;
     private final HostPort address;
     private final @Nullable NodeTls tls;
     private final Dialer dialer;
@@ -58,8 +58,8 @@ public final class PeerLink {
     /** Whether {@link #lastError} occurred after the peer had accepted a connection. */
     private volatile boolean failedAfterConnect;
 
-    /** Whether the last connection reached a node of the other engine. */
-    private volatile boolean otherEngine;
+    /** Whether the last connection reached a node of the other transport. */
+    private volatile boolean otherTransport;
 
     /** Whether a frame for a member was queued since the last attempt to connect. */
     private volatile boolean toMember;
@@ -77,19 +77,19 @@ public final class PeerLink {
      * @param whenIdle called on the link's thread when it closes because it was idle
      */
     public PeerLink(
-            Engine engine,
+            Transport transport,
             HostPort address,
             long processId,
             SocketFactory sockets,
             @Nullable NodeTls tls,
             boolean data,
             Consumer<PeerLink> whenIdle) {
-        this(engine, address, processId, sockets, tls, data, whenIdle, System::nanoTime);
+        this(transport, address, processId, sockets, tls, data, whenIdle, System::nanoTime);
     }
 
     /** @param keepAliveClock the clock, in nanoseconds, by which keepalives become overdue */
     PeerLink(
-            Engine engine,
+            Transport transport,
             HostPort address,
             long processId,
             SocketFactory sockets,
@@ -97,11 +97,11 @@ public final class PeerLink {
             boolean data,
             Consumer<PeerLink> whenIdle,
             LongSupplier keepAliveClock) {
-        this.engine = engine;
+        this.transport = transport;
         this.keepAliveClock = keepAliveClock;
         this.tls = tls;
         this.address = address;
-        this.dialer = new Dialer(engine, address, processId, sockets, tls, data);
+        this.dialer = new Dialer(transport, address, processId, sockets, tls, data);
         this.whenIdle = whenIdle;
         thread = new Thread(this::run, "raftqueue-to-" + address);
         thread.setDaemon(true);
@@ -168,7 +168,7 @@ public final class PeerLink {
                             ? ByteBuffer.allocateDirect(WRITE_BUFFER_BYTES)
                             : ByteBuffer.allocate(WRITE_BUFFER_BYTES);
                 }
-                dialer.claims = otherEngine && toMember;
+                dialer.claims = otherTransport && toMember;
                 toMember = false;
                 PeerChannel open = dialer.dial(opening -> channel = opening);
                 connected = true;
@@ -184,18 +184,18 @@ public final class PeerLink {
     /** Uses a connection until it closes. Returns the TLS connection that replaces it, if any. */
     private @Nullable PeerChannel serve(PeerChannel open, ByteBuffer buffer) throws IOException {
         channel = open;
-        var serving = new OutboundConnection(engine, open, queue, buffer, keepAliveClock);
+        var serving = new OutboundConnection(transport, open, queue, buffer, keepAliveClock);
         try (serving) {
             connection = serving;
             serving.frameAdded(); // only a write shows whether the problem is resolved
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();
-                    otherEngine = false;
+                    otherTransport = false;
                     noResponseReason = null;
                     backoff = FIRST_BACKOFF_MS;
                 }
-                if (!otherEngine) {
+                if (!otherTransport) {
                     lastError = serving.dropReason();
                 }
                 PeerChannel secured = dialer.shouldRetryTls(open) ? dialer.tryUpgrade() : null;
@@ -208,7 +208,7 @@ public final class PeerLink {
         } finally {
             connection = null;
             if (serving.formatLevel() > 0) {
-                otherEngine = false; // an older release responds to a claim, and closes the connection
+                otherTransport = false; // an older release responds to a claim, and closes the connection
             }
             formatLevel = 0; // the peer may come back as another release
             noResponseReason = serving.formatLevel() == 0 ? describeNoResponse(serving) : null;
@@ -229,8 +229,8 @@ public final class PeerLink {
         if (lastError == null) {
             failingSince = System.nanoTime();
         }
-        otherEngine = failure instanceof OtherEngineException;
-        failedAfterConnect = connected && !otherEngine;
+        otherTransport = failure instanceof OtherTransportException;
+        failedAfterConnect = connected && !otherTransport;
         lastError = failure.getMessage() == null ? failure.toString() : failure.getMessage();
         queue.clear(); // the queued messages are stale by now, and Raft retransmits
         Thread.sleep(backoff);
@@ -252,8 +252,8 @@ public final class PeerLink {
         return noResponse == null || (known != null && !failedAfterConnect) ? known : noResponse;
     }
 
-    boolean runsOtherEngine() {
-        return otherEngine;
+    boolean usesOtherTransport() {
+        return otherTransport;
     }
 
     /** Records that the cluster has a member at this address. */

@@ -27,8 +27,8 @@ public interface PeerLinks {
     @Nullable
     String connectionProblem(String address);
 
-    /** See {@link PeerNetwork#runsOtherEngine}. */
-    boolean runsOtherEngine(String address);
+    /** See {@link PeerNetwork#usesOtherTransport}. */
+    boolean usesOtherTransport(String address);
 
     /** See {@link PeerNetwork#pollClaim}. */
     boolean pollClaim();

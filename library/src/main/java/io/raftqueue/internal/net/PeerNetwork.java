@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.tls.NodeTls;
@@ -37,17 +37,17 @@ public interface PeerNetwork {
         return null;
     }
 
-    /** The engine of this node, and of every node that it can talk to. */
-    default Engine engine() {
-        return Engine.BUILT_IN;
+    /** The transport of this node, and of every node that it can talk to. */
+    default Transport transport() {
+        return Transport.DIRECT;
     }
 
-    /** Whether the last connection to this address reached a node of the other engine. */
-    default boolean runsOtherEngine(String raftAddress) {
+    /** Whether the last connection to this address reached a node of the other transport. */
+    default boolean usesOtherTransport(String raftAddress) {
         return false;
     }
 
-    /** Whether, since the last call, a cluster of the other engine has reported a member at this node's address. */
+    /** Whether, since the last call, a cluster of the other transport has reported a member at this node's address. */
     default boolean pollClaim() {
         return false;
     }

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.net;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -51,7 +51,7 @@ public final class PeerPort {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
 
-    private final Engine engine;
+    private final Transport transport;
     private final int port;
     private final ServerSocket server;
     private final @Nullable NodeTls tls;
@@ -62,7 +62,7 @@ public final class PeerPort {
     private final LimitedWarnings malformedWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings acceptWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings tlsWarnings = new LimitedWarnings(1, LOG::warn);
-    private final LimitedWarnings engineWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings transportWarnings = new LimitedWarnings(1, LOG::warn);
     private final AtomicBoolean claimed = new AtomicBoolean();
     private volatile boolean closed;
     private volatile @Nullable Thread acceptor;
@@ -97,9 +97,13 @@ public final class PeerPort {
      * @param tls this node's certificates; null to accept unauthenticated peers
      */
     public PeerPort(
-            Engine engine, InetSocketAddress at, @Nullable NodeTls tls, Listener listener, Consumer<Thread> starter)
+            Transport transport,
+            InetSocketAddress at,
+            @Nullable NodeTls tls,
+            Listener listener,
+            Consumer<Thread> starter)
             throws IOException {
-        this.engine = engine;
+        this.transport = transport;
         this.port = at.getPort();
         this.tls = tls;
         this.listener = listener;
@@ -182,7 +186,7 @@ public final class PeerPort {
         try (socket) {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
-            KeepAlive keepAlive = connection.open(engine, tls, GREETING_TIMEOUT_MS);
+            KeepAlive keepAlive = connection.open(transport, tls, GREETING_TIMEOUT_MS);
             connection.keepAlive = keepAlive;
             TlsConnection secure = connection.tls;
             if (secure != null) {
@@ -191,7 +195,7 @@ public final class PeerPort {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             var buffer = new ReadBuffer(keepAlive);
             DataInputStream in = new DataInputStream(buffer);
-            long processId = Frames.readGreeting(engine, in);
+            long processId = Frames.readGreeting(transport, in);
             listener.onGreeting(source, processId);
             connection.onGreeting(processId);
             closeReplaced(connection);
@@ -215,13 +219,13 @@ public final class PeerPort {
                     "connection from {} timed out{}",
                     socket.getRemoteSocketAddress(),
                     connection.greeted ? "" : " and sent no greeting");
-        } catch (OtherEngineException e) {
+        } catch (OtherTransportException e) {
             if (e.claim) {
                 claimed.set(true);
             }
-            engineWarnings.add(
+            transportWarnings.add(
                     "rejected a node at " + source.host() + ": " + e.getMessage()
-                            + "; all members of a cluster need the same engine",
+                            + "; all members of a cluster need the same transport",
                     System.nanoTime());
         } catch (SSLException e) {
             tlsWarnings.add(

@@ -51,9 +51,9 @@ import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
-import io.raftqueue.internal.replica.runtime.EngineChoice;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
@@ -203,8 +203,8 @@ public final class ReplicatedNode
     }
 
     /** Starts a member of a cluster. */
-    public static ReplicatedNode start(NodeOptions options, EngineChoice engine, Timing timing, HeapBudget heap) {
-        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, engine, timing, heap));
+    public static ReplicatedNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap));
     }
 
     /**

@@ -8,16 +8,16 @@ public final class ConsensusProofs {
     private ConsensusProofs() {}
 
     /** Returns the scenarios for a row of that table. */
-    public static List<Proof> of(String row, SimulatedEngine engine) {
+    public static List<Proof> of(String row) {
         return RaftScenario.all().stream()
                 .filter(scenario -> scenario.row().equals(row))
-                .map(scenario -> proof(scenario, engine))
+                .map(ConsensusProofs::proof)
                 .toList();
     }
 
-    private static Proof proof(RaftScenario scenario, SimulatedEngine engine) {
+    private static Proof proof(RaftScenario scenario) {
         return Proof.of("scenario: " + scenario.description(), () -> {
-            String failure = scenario.run(engine.rules());
+            String failure = scenario.run(new RaftRules());
             if (failure != null) {
                 throw new AssertionError(failure);
             }

@@ -59,14 +59,14 @@ final class ElectionScenarios {
 
     /** The vote of a server whose log has only the first entry. */
     private static RaftMessage vote(RaftRules rules, long term) {
-        return SimulatedEngine.of(rules) == SimulatedEngine.BUILT_IN
+        return SimulatedEngine.of(rules) != SimulatedEngine.JGROUPS
                 ? new RaftMessage.VoteResponse(term, true)
                 : new RaftMessage.VoteWithLog(term, 1, 1);
     }
 
     /** jgroups-raft refuses a vote by not responding. */
     private static List<RaftMessage> refusal(RaftRules rules, long term) {
-        return SimulatedEngine.of(rules) == SimulatedEngine.BUILT_IN
+        return SimulatedEngine.of(rules) == SimulatedEngine.RELEASED
                 ? List.of(new RaftMessage.VoteResponse(term, false))
                 : List.of();
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("deterministic")
 class JGroupsProtocolsTest {
 
-    private final SimulatedCluster cluster = SimulatedCluster.of(3, SimulatedEngine.JGROUPS_RAFT.rules());
+    private final SimulatedCluster cluster = SimulatedCluster.of(3);
     private final SimulatedServer a = cluster.server(0);
     private final SimulatedServer b = cluster.server(1);
 
@@ -113,7 +113,8 @@ class JGroupsProtocolsTest {
 
     @Test
     void logOfAVoterThatLeftTheViewStillCounts() {
-        SimulatedServer lagging = EngineScenarios.campaignWithShortLog(cluster);
+        SimulatedCluster onStack = SimulatedCluster.of(3, SimulatedEngine.JGROUPS.rules());
+        SimulatedServer lagging = EngineScenarios.campaignWithShortLog(onStack);
         raft(lagging).setUpProtocol(new Protocol() {
             @Override
             public Object up(Event event) {
@@ -123,9 +124,9 @@ class JGroupsProtocolsTest {
         Address self = raft(lagging).getAddress();
 
         link(lagging).up(new Event(Event.VIEW_CHANGE, View.create(self, 9, self)));
-        cluster.settle();
+        onStack.settle();
 
-        assertThat(b.storage.votedFor()).isEqualTo(lagging.incarnation);
+        assertThat(onStack.server(1).storage.votedFor()).isEqualTo(lagging.incarnation);
         assertThat(lagging.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
     }
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Each mutant disables one safeguard, and must be caught by the simulation's checks or by a directed scenario. */
 public enum Mutant {
-    COMPARES_ONLY_THE_FIRST_TERM("C3", new RaftRules() {
+    COMPARES_ONLY_THE_FIRST_TERM("C3", new BuiltInEngine.Rules() {
         @Override
         boolean comparesEveryTerm() {
             return false;
@@ -20,7 +20,7 @@ public enum Mutant {
             return false;
         }
     }),
-    COUNTS_ITSELF_BEFORE_DURABLE("durable", new RaftRules() {
+    COUNTS_ITSELF_BEFORE_DURABLE("durable", new BuiltInEngine.Rules() {
         @Override
         boolean selfCountsOnlyWhenDurable() {
             return false;
@@ -32,7 +32,7 @@ public enum Mutant {
             return false;
         }
     }),
-    COMMITS_OLD_TERMS_BY_COUNTING("C4", new RaftRules() {
+    COMMITS_OLD_TERMS_BY_COUNTING("C4", new BuiltInEngine.Rules() {
         @Override
         boolean commitsOnlyCurrentTerm() {
             return false;
@@ -56,13 +56,13 @@ public enum Mutant {
             return false;
         }
     }),
-    VOTES_TWICE("E4", new RaftRules() {
+    VOTES_TWICE("E4", new BuiltInEngine.Rules() {
         @Override
         boolean votesOnce() {
             return false;
         }
     }),
-    COUNTS_VOTES_OF_OTHER_TERMS("E3", new RaftRules() {
+    COUNTS_VOTES_OF_OTHER_TERMS("E3", new BuiltInEngine.Rules() {
         @Override
         boolean dropsVotesOfOtherTerms() {
             return false;
@@ -192,7 +192,9 @@ public enum Mutant {
             ConsensusListener listener,
             RandomGenerator random,
             RaftEngine.Factory engine) {
-        return new Consensus(options, self, storage, outbox, listener, random, engine, rules);
+        SimulatedEngine own = SimulatedEngine.of(rules);
+        RaftEngine.Factory mutated = own == SimulatedEngine.RELEASED ? own.newFactory("") : engine;
+        return new Consensus(options, self, storage, outbox, listener, random, mutated, rules);
     }
 
     /** Returns the first scenario that catches this mutant, with the reason, or null if none does. */

@@ -45,6 +45,11 @@ final class Schedule {
         this.faults = new ScheduleFaults(cluster, clients, random);
     }
 
+    Schedule on(EngineAssignment engines) {
+        cluster.engines = engines;
+        return this;
+    }
+
     Outcome run() {
         try {
             cluster.bootstrap(voters, faults.favoursMembership() ? 2 : 0);

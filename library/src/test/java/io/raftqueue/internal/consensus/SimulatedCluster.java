@@ -27,6 +27,7 @@ final class SimulatedCluster {
     final FifoChecker history = new FifoChecker();
     final List<SimulatedServer> servers = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
+    EngineAssignment engines;
     boolean tracing;
     boolean sessions = true;
     boolean lastInFirstOut;
@@ -43,6 +44,7 @@ final class SimulatedCluster {
     SimulatedCluster(long seed, RaftRules rules, ConsensusOptions options) {
         this.random = new SplittableRandom(seed);
         this.rules = rules;
+        this.engines = SimulatedEngine.of(rules);
         this.options = options;
         if (rules instanceof Mutant.Harness harness) {
             harness.prepare(this);

@@ -1,14 +1,18 @@
 package io.raftqueue.internal.consensus;
 
+import io.raftqueue.Transport;
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
-import io.raftqueue.internal.node.TestEngine;
 
-/** The engine of a simulated cluster. {@code -Dtest.engine=jgroups-raft} changes the default of all simulations. */
-public enum SimulatedEngine {
-    BUILT_IN,
-    JGROUPS_RAFT;
+/** The engine of a simulated server. As an assignment, it gives every server the same one. */
+public enum SimulatedEngine implements EngineAssignment {
+    /** The protocols of jgroups-raft with the votes of the direct transport. The default of all simulations. */
+    DIRECT,
 
-    public static final SimulatedEngine DEFAULT = valueOf(TestEngine.SELECTED.name());
+    /** The same protocols with the votes of a JGroups stack. */
+    JGROUPS,
+
+    /** The {@link BuiltInEngine} of older releases. */
+    RELEASED;
 
     /** Carries the engine to the clusters that a scenario or schedule creates. */
     private static final class Rules extends RaftRules {
@@ -24,10 +28,19 @@ public enum SimulatedEngine {
     }
 
     static SimulatedEngine of(RaftRules rules) {
-        return rules instanceof Rules chosen ? chosen.engine : DEFAULT;
+        return rules instanceof Rules chosen ? chosen.engine : rules instanceof BuiltInEngine.Rules ? RELEASED : DIRECT;
+    }
+
+    @Override
+    public SimulatedEngine onStart(int slot) {
+        return this;
     }
 
     public RaftEngine.Factory newFactory(String node) {
-        return this == BUILT_IN ? RaftEngine.builtIn() : new JGroupsRaft(node);
+        return switch (this) {
+            case DIRECT -> new JGroupsRaft(node, Transport.DIRECT);
+            case JGROUPS -> new JGroupsRaft(node, Transport.JGROUPS);
+            case RELEASED -> host -> new BuiltInEngine(host.server);
+        };
     }
 }

@@ -67,7 +67,7 @@ final class SimulatedServer implements ConsensusListener {
         applied = s == null ? 0 : s.point().index();
         up = true;
         paused = false;
-        engine = SimulatedEngine.of(cluster.rules).newFactory(name());
+        engine = cluster.engines.onStart(slot).newFactory(name());
         consensus = new Consensus(
                 cluster.options,
                 incarnation,
@@ -218,6 +218,7 @@ final class SimulatedServer implements ConsensusListener {
         roles.add(to + "@" + term);
         if (to == RaftRole.LEADER) {
             cluster.checks.elected(this, term);
+            cluster.engines.onElected(slot);
         }
     }
 

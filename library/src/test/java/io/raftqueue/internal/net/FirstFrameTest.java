@@ -3,7 +3,7 @@ package io.raftqueue.internal.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;
@@ -63,7 +63,7 @@ class FirstFrameTest {
         var socket = new Socket(at.getAddress(), at.getPort());
         open.add(socket);
         var out = new DataOutputStream(socket.getOutputStream());
-        out.write(Frames.greeting(Engine.BUILT_IN, process));
+        out.write(Frames.greeting(Transport.DIRECT, process));
         return out;
     }
 
@@ -71,7 +71,7 @@ class FirstFrameTest {
     void aMembersFirstFrameDoesNotNeedTheBudgetOfNonMembers() throws Exception {
         var at = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.one());
         var receiver = new Receiver();
-        var port = new PeerPort(Engine.BUILT_IN, at, null, receiver, Thread::start);
+        var port = new PeerPort(Transport.DIRECT, at, null, receiver, Thread::start);
         List<Socket> open = new ArrayList<>();
         try {
             port.open();

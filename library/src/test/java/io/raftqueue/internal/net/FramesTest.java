@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.wire.ByteParts;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -45,15 +45,15 @@ public class FramesTest {
 
     @Test
     void greetingCarriesProcessIdAndVersion() throws IOException {
-        assertThat(Frames.readGreeting(Engine.BUILT_IN, in(Frames.greeting(Engine.BUILT_IN, -7))))
+        assertThat(Frames.readGreeting(Transport.DIRECT, in(Frames.greeting(Transport.DIRECT, -7))))
                 .isEqualTo(-7);
-        assertThatThrownBy(() -> Frames.readGreeting(Engine.BUILT_IN, in("GET / HTTP/1.1".getBytes(UTF_8))))
+        assertThatThrownBy(() -> Frames.readGreeting(Transport.DIRECT, in("GET / HTTP/1.1".getBytes(UTF_8))))
                 .hasMessage("not a RaftQueue peer");
-        byte[] newer = Frames.greeting(Engine.BUILT_IN, 1);
+        byte[] newer = Frames.greeting(Transport.DIRECT, 1);
         newer[3]++;
-        assertThatThrownBy(() -> Frames.readGreeting(Engine.BUILT_IN, in(newer)))
+        assertThatThrownBy(() -> Frames.readGreeting(Transport.DIRECT, in(newer)))
                 .hasMessage("peer protocol version 3, this node speaks 2");
-        assertThatThrownBy(() -> Frames.readGreeting(Engine.BUILT_IN, in(new byte[2])))
+        assertThatThrownBy(() -> Frames.readGreeting(Transport.DIRECT, in(new byte[2])))
                 .isInstanceOf(EOFException.class);
     }
 

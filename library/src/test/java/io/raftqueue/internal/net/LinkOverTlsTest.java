@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.wire.ByteParts;
@@ -55,7 +55,7 @@ class LinkOverTlsTest {
         localTls = certificates("node01");
         peerTls = certificates("node02");
         var address = new HostPort("localhost", member.getLocalPort());
-        link = new PeerLink(Engine.BUILT_IN, address, 1, LinkOverTlsTest::narrow, localTls, false, idle -> {});
+        link = new PeerLink(Transport.DIRECT, address, 1, LinkOverTlsTest::narrow, localTls, false, idle -> {});
         link.start(Thread::start);
     }
 
@@ -88,7 +88,7 @@ class LinkOverTlsTest {
         }
         DataInputStream secure = null;
         try (Socket plain = member.accept()) {
-            var keepAlive = new KeepAlive(Engine.BUILT_IN, plain.getInputStream(), plain.getOutputStream());
+            var keepAlive = new KeepAlive(Transport.DIRECT, plain.getInputStream(), plain.getOutputStream());
             DataInputStream in = readGreeting(keepAlive);
             member.setSoTimeout(100);
             while (secure == null) {
@@ -167,12 +167,12 @@ class LinkOverTlsTest {
     private DataInputStream overTls(Socket socket) throws IOException {
         var secure = peerTls.accept(socket, socket.getInputStream(), 2_000);
         assertThat(secure.identifies("node01")).isTrue();
-        return readGreeting(new KeepAlive(Engine.BUILT_IN, secure.input(), secure.output()));
+        return readGreeting(new KeepAlive(Transport.DIRECT, secure.input(), secure.output()));
     }
 
     private static DataInputStream readGreeting(KeepAlive keepAlive) throws IOException {
         DataInputStream in = new DataInputStream(keepAlive);
-        Frames.readGreeting(Engine.BUILT_IN, in);
+        Frames.readGreeting(Transport.DIRECT, in);
         return in;
     }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
@@ -78,7 +78,7 @@ class PeerConnectionsTest {
         port = FreePorts.one();
         Consumer<Thread> starter = this::start;
         connections = new PeerConnections(
-                Engine.BUILT_IN, new HostPort("localhost", port), false, 1, null, listener, starter);
+                Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, starter);
         connections.listen();
         connections.open();
     }
@@ -98,7 +98,7 @@ class PeerConnectionsTest {
 
     private Socket dial(long start) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, start));
+        socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, start));
         return socket;
     }
 
@@ -119,12 +119,12 @@ class PeerConnectionsTest {
     @Test
     void connectionIdleForAMinuteIsClosed() throws IOException {
         int other = FreePorts.one();
-        var peers =
-                new PeerPort(Engine.BUILT_IN, new InetSocketAddress("localhost", other), null, listener, Thread::start);
+        var peers = new PeerPort(
+                Transport.DIRECT, new InetSocketAddress("localhost", other), null, listener, Thread::start);
         peers.open();
         try (var silent = new Socket("localhost", other)) {
             long before = System.nanoTime();
-            silent.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, MEMBER));
+            silent.getOutputStream().write(Frames.greeting(Transport.DIRECT, MEMBER));
             await().until(() -> greeted.contains(MEMBER));
             peers.closeIdle(before + TimeUnit.SECONDS.toNanos(59));
             silent.getOutputStream().write(frame());
@@ -167,10 +167,10 @@ class PeerConnectionsTest {
     void closedPortCanBeReboundImmediately() throws IOException {
         var at = new InetSocketAddress("localhost", FreePorts.one());
         for (int i = 0; i < 100; i++) {
-            var peers = new PeerPort(Engine.BUILT_IN, at, null, listener, Thread::start);
+            var peers = new PeerPort(Transport.DIRECT, at, null, listener, Thread::start);
             peers.open();
             try (var member = new Socket(at.getAddress(), at.getPort())) {
-                member.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, MEMBER));
+                member.getOutputStream().write(Frames.greeting(Transport.DIRECT, MEMBER));
                 assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
             } finally {
                 peers.close();
@@ -201,7 +201,7 @@ class PeerConnectionsTest {
             connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
             try (Socket socket = member.accept()) {
                 var in = new DataInputStream(socket.getInputStream());
-                Frames.readGreeting(Engine.BUILT_IN, in);
+                Frames.readGreeting(Transport.DIRECT, in);
                 assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("sent");
             }
         }
@@ -236,12 +236,12 @@ class PeerConnectionsTest {
             connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
             try (Socket data = member.accept()) {
                 var dataIn = new DataInputStream(data.getInputStream());
-                Frames.readGreeting(Engine.BUILT_IN, dataIn);
+                Frames.readGreeting(Transport.DIRECT, dataIn);
                 assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("data");
                 connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
                 try (Socket other = member.accept()) {
                     var otherIn = new DataInputStream(other.getInputStream());
-                    Frames.readGreeting(Engine.BUILT_IN, otherIn);
+                    Frames.readGreeting(Transport.DIRECT, otherIn);
                     assertThat(new String(FramesTest.read(otherIn), UTF_8)).isEqualTo("up");
                     assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("up");
                 }

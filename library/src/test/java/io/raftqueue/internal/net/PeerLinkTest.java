@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import java.io.DataInputStream;
@@ -44,7 +44,7 @@ class PeerLinkTest {
     void open() throws IOException {
         member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
         link = new PeerLink(
-                Engine.BUILT_IN,
+                Transport.DIRECT,
                 new HostPort("localhost", member.getLocalPort()),
                 1,
                 this::connect,
@@ -69,7 +69,7 @@ class PeerLinkTest {
 
     private static DataInputStream readGreeting(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
-        Frames.readGreeting(Engine.BUILT_IN, in);
+        Frames.readGreeting(Transport.DIRECT, in);
         return in;
     }
 
@@ -80,7 +80,7 @@ class PeerLinkTest {
         InetAddress second = InetAddress.getAllByName("localhost")[1];
         try (var there = new ServerSocket(0, 8, second)) {
             PeerLink other = new PeerLink(
-                    Engine.BUILT_IN,
+                    Transport.DIRECT,
                     new HostPort("localhost", there.getLocalPort()),
                     1,
                     this::connect,
@@ -191,8 +191,8 @@ class PeerLinkTest {
         sends.start();
         try (Socket stale = member.accept()) {
             DataInputStream in = new DataInputStream(
-                    new KeepAlive(Engine.BUILT_IN, stale.getInputStream(), stale.getOutputStream()));
-            Frames.readGreeting(Engine.BUILT_IN, in);
+                    new KeepAlive(Transport.DIRECT, stale.getInputStream(), stale.getOutputStream()));
+            Frames.readGreeting(Transport.DIRECT, in);
             long until = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - until < 0) {
                 FramesTest.read(in);
@@ -218,7 +218,7 @@ class PeerLinkTest {
     void connectIsRetriedAfterThreadExhaustion() throws Exception {
         AtomicInteger dials = new AtomicInteger();
         PeerLink starved = new PeerLink(
-                Engine.BUILT_IN,
+                Transport.DIRECT,
                 new HostPort("localhost", member.getLocalPort()),
                 1,
                 (to, timeoutMillis) -> {
@@ -270,8 +270,8 @@ class PeerLinkTest {
         link.send(new byte[10]);
         try (Socket socket = member.accept()) {
             DataInputStream in = new DataInputStream(
-                    new KeepAlive(Engine.BUILT_IN, socket.getInputStream(), socket.getOutputStream()));
-            Frames.readGreeting(Engine.BUILT_IN, in);
+                    new KeepAlive(Transport.DIRECT, socket.getInputStream(), socket.getOutputStream()));
+            Frames.readGreeting(Transport.DIRECT, in);
             Random random = new Random(3);
             while (clock.get() < Duration.ofSeconds(5).toNanos()) {
                 assertThat(FramesTest.read(in)).hasSize(10);

@@ -2,12 +2,12 @@ package io.raftqueue.internal.node;
 
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
+import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.simulation.FaultProxy;
@@ -36,7 +36,7 @@ public class ClusterFixture implements AutoCloseable {
     private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
     private BiConsumer<Integer, RaftNodeBuilder> options = (node, builder) -> {};
 
-    private Engine engine = TestEngine.SELECTED == Engine.BUILT_IN ? null : TestEngine.SELECTED;
+    private Transport transport = TestTransport.SELECTED == Transport.DIRECT ? null : TestTransport.SELECTED;
 
     /** Chooses the ports; starts nothing. */
     public ClusterFixture(Path directory, int nodes) {
@@ -55,9 +55,9 @@ public class ClusterFixture implements AutoCloseable {
         return this;
     }
 
-    /** Sets the engine of the nodes that start from now on; null to leave it to their directories. */
-    public final ClusterFixture on(Engine chosen) {
-        engine = chosen;
+    /** Sets the transport of the nodes that start from now on; null to leave it to their directories. */
+    public final ClusterFixture on(Transport chosen) {
+        transport = chosen;
         return this;
     }
 
@@ -132,8 +132,8 @@ public class ClusterFixture implements AutoCloseable {
     /** Starts or restarts a node with the startup mode that {@code configure} sets. */
     public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> configure) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
-        if (engine != null) {
-            builder.engine(engine);
+        if (transport != null) {
+            builder.transport(transport);
         }
         options.accept(node, builder);
         RaftNode started = configure.apply(builder).start();

@@ -252,7 +252,7 @@ class ClusterScenariosTest {
     void directoryBelongsToOneRunningNode() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 1)) {
             assertThatThrownBy(() -> RaftNode.builder()
-                            .engine(TestEngine.SELECTED)
+                            .transport(TestTransport.SELECTED)
                             .directory(cluster.directory(1))
                             .standalone()
                             .start())
@@ -260,7 +260,7 @@ class ClusterScenariosTest {
                     .hasMessageContaining(cluster.directory(1).toString());
             cluster.stop(1);
             assertThatThrownBy(() -> RaftNode.builder()
-                            .engine(TestEngine.SELECTED)
+                            .transport(TestTransport.SELECTED)
                             .id("other")
                             .directory(cluster.directory(1))
                             .standalone()
@@ -268,7 +268,7 @@ class ClusterScenariosTest {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("belongs to node node01");
             try (RaftNode again = RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .directory(cluster.directory(1))
                     .start()) {
                 assertThat(again.id()).isEqualTo("node01");
@@ -283,7 +283,7 @@ class ClusterScenariosTest {
         try (var cluster = ClusterFixture.started(directory, 1)) {
             cluster.stop(1);
             try (RaftNode again = RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .directory(cluster.directory(1))
                     .start()) {
                 assertThat(again.status().clusterId()).isNotNull();

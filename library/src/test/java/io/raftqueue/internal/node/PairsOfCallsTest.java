@@ -84,7 +84,7 @@ class PairsOfCallsTest {
     @Tag("slow")
     void eachCallIsAtomic() throws Exception {
         try (RaftNode node = RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .standalone()
                 .directory(directory)
                 .fsync(false) // allows more rounds

@@ -8,7 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -55,7 +55,7 @@ class ForeignClusterScenariosTest {
                 oldCluster.stop(node);
             }
             try (RaftNode node = RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .id("node01")
                     .directory(directory.resolve("now"))
                     .raftAddress(oldCluster.raftAddress(1))

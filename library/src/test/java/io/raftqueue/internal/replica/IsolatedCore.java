@@ -7,8 +7,8 @@ import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.consensus.SimulatedEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
@@ -66,7 +66,7 @@ public final class IsolatedCore {
         return new Environment(
                 new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
                 ConsensusOptions.defaults(),
-                RaftEngine.builtIn(),
+                SimulatedEngine.DIRECT.newFactory("node02"),
                 log,
                 new PeerNetwork() {
                     @Override

@@ -12,7 +12,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -161,7 +161,7 @@ class JoinScenariosTest {
             cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
             awaitVoters(first, 2);
             try (RaftNode duplicate = RaftNode.builder()
-                    .engine(TestEngine.SELECTED)
+                    .transport(TestTransport.SELECTED)
                     .id("node02")
                     .raftAddress(cluster.raftAddress(3))
                     .directory(directory.resolve("another"))

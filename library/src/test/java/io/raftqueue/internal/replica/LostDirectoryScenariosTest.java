@@ -11,7 +11,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.replica.offline.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ class LostDirectoryScenariosTest {
         cluster.node(1).remove(ClusterFixture.id(node), false, TIMEOUT).join();
         cluster.stop(node);
         RaftNode successor = RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id("successor" + node)
                 .raftAddress(cluster.raftAddress(node))
                 .directory(directory.resolve("successor" + node))

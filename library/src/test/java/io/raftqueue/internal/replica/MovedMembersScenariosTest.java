@@ -7,7 +7,7 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ class MovedMembersScenariosTest {
 
     private static RaftNode startAt(String address, ClusterFixture cluster, int node) {
         return RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id(ClusterFixture.id(node))
                 .directory(cluster.directory(node))
                 .raftAddress(address)

@@ -3,7 +3,6 @@ package io.raftqueue.internal.replica;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.sun.management.OperatingSystemMXBean;
-import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.lang.management.ManagementFactory;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -71,10 +70,10 @@ final class NodeCampaign {
     }
 
     /** Runs the unmodified code, where any violation is a failure. */
-    static NodeCampaign run(long firstSeed, int schedules, int voters, int threads, SimulatedEngine engine) {
+    static NodeCampaign run(long firstSeed, int schedules, int threads, LongFunction<NodeSchedule> schedule) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
         c.printsProgress = true;
-        c.run(threads, o -> !o.violations().isEmpty(), seed -> new NodeSchedule(seed, voters).on(engine));
+        c.run(threads, o -> !o.violations().isEmpty(), schedule);
         return c;
     }
 
@@ -211,7 +210,7 @@ final class NodeCampaign {
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
         int voters = args.length > 2 ? Integer.parseInt(args[2]) : 3;
         int threads = args.length > 3 ? Integer.parseInt(args[3]) : 1;
-        NodeCampaign c = run(first, schedules, voters, threads, SimulatedEngine.DEFAULT);
+        NodeCampaign c = run(first, schedules, threads, seed -> new NodeSchedule(seed, voters));
         System.out.println(c.summary());
         if (c.failure != null) {
             System.out.println(explain(c.failure, seed -> new NodeSchedule(seed, voters)));

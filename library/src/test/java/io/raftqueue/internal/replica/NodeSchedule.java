@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.consensus.SimulatedEngine;
+import io.raftqueue.internal.consensus.EngineAssignment;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -188,8 +188,8 @@ final class NodeSchedule {
         }
     }
 
-    NodeSchedule on(SimulatedEngine engine) {
-        nodes.engine = engine;
+    NodeSchedule on(EngineAssignment engines) {
+        nodes.engines = engines;
         return this;
     }
 }

@@ -2,13 +2,16 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.consensus.EngineAssignment;
+import io.raftqueue.internal.consensus.MixedEngines;
 import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs seeded, single-threaded simulations of whole nodes: the production consensus, log, state machine, sessions,
@@ -28,26 +31,38 @@ class NodeSimulationTest {
     /** With fewer schedules, coverage ratios are not meaningful. */
     private static final int MIN_SCHEDULES_FOR_COVERAGE = 50;
 
-    @ParameterizedTest
-    @EnumSource
-    void threeNodesUpholdGuarantees(SimulatedEngine engine) {
-        assertGuarantees(engine, 3, SCHEDULES);
+    private static final int MIN_SCHEDULES_FOR_EVERY_MIX = 200;
+
+    private static int schedules(int voters) {
+        return voters == 3 ? SCHEDULES : FIVE_NODE_SCHEDULES;
     }
 
     @ParameterizedTest
-    @EnumSource
-    void fiveNodesUpholdGuarantees(SimulatedEngine engine) {
-        assertGuarantees(engine, 5, FIVE_NODE_SCHEDULES);
+    @ValueSource(ints = {3, 5})
+    void nodesUpholdGuarantees(int voters) {
+        assertGuarantees("direct", voters, seed -> SimulatedEngine.DIRECT);
     }
 
-    private static void assertGuarantees(SimulatedEngine engine, int voters, int schedules) {
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void nodesUpholdGuaranteesBesideOlderReleases(int voters) {
+        var mixes = new MixedEngines(voters);
+        assertGuarantees("mixed", voters, mixes::of);
+        if (schedules(voters) >= MIN_SCHEDULES_FOR_EVERY_MIX) {
+            mixes.assertEveryMixElectedBoth();
+        }
+    }
+
+    private static void assertGuarantees(String name, int voters, LongFunction<EngineAssignment> engines) {
+        int schedules = schedules(voters);
         if (schedules == 0) {
             return;
         }
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, voters, THREADS, engine);
-        System.out.println(engine + ", " + voters + " voters: " + c.summary());
+        LongFunction<NodeSchedule> schedule = seed -> new NodeSchedule(seed, voters).on(engines.apply(seed));
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, THREADS, schedule);
+        System.out.println(name + ", " + voters + " voters: " + c.summary());
         if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, seed -> new NodeSchedule(seed, voters).on(engine)));
+            System.out.println(NodeCampaign.explain(c.failure, schedule));
         }
         assertThat(c.failure).isNull();
         if (schedules >= MIN_SCHEDULES_FOR_COVERAGE) {

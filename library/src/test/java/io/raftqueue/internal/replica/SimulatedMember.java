@@ -156,7 +156,7 @@ final class SimulatedMember extends NoOpEvents {
                         new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
                         nodes.options.startedAt(
                                 Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
-                        nodes.engine.newFactory(name),
+                        nodes.engines.onStart(slot).newFactory(name),
                         log,
                         this::send,
                         Runnable::run,

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.consensus.EngineAssignment;
 import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.ReadRequest;
 import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
@@ -84,7 +85,7 @@ final class SimulatedNodes {
 
     ReplicaCore.ConsensusFactory consensusFactory = Consensus::new;
 
-    SimulatedEngine engine = SimulatedEngine.DEFAULT;
+    EngineAssignment engines = SimulatedEngine.DIRECT;
     /** Whether wiped members may temporarily form a separate cluster. Only members of the first cluster are checked. */
     boolean allowsSecondCluster;
 
@@ -214,6 +215,7 @@ final class SimulatedNodes {
 
     /** Checks Election Safety and Leader Completeness. */
     void elected(SimulatedMember m, long term) {
+        engines.onElected(m.slot);
         if (!isOfFirstCluster(m)) {
             return;
         }

@@ -11,7 +11,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.net.PeerPort;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
@@ -55,7 +55,7 @@ class ClusterOverTlsTest {
 
     private RaftNodeBuilder builder(String id, TestAuthority.Issued certificate) {
         return RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id(id)
                 .directory(directory.resolve(id))
                 .jmx(false)
@@ -126,7 +126,7 @@ class ClusterOverTlsTest {
                 .raftAddress("localhost:" + ports.get(0))
                 .bootstrap());
         RaftNode plain = start(RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id("node02")
                 .directory(directory.resolve("node02"))
                 .jmx(false)
@@ -214,7 +214,7 @@ class ClusterOverTlsTest {
     void applicationContextIsUsedAndReloaded() throws Exception {
         var certificate = new AtomicReference<>(shop.member("node01"));
         RaftNode node = start(RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id("node01")
                 .directory(directory.resolve("node01"))
                 .jmx(false)
@@ -234,7 +234,7 @@ class ClusterOverTlsTest {
         SSLContext first = context(shop.member("node01"));
         var calls = new AtomicInteger();
         start(RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id("node01")
                 .directory(directory.resolve("node01"))
                 .jmx(false)

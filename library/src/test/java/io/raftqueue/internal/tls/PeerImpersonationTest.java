@@ -3,9 +3,9 @@ package io.raftqueue.internal.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerMessage;
@@ -86,7 +86,7 @@ class PeerImpersonationTest {
                 PeerCodec.encode(new Envelope(null, sender, id, "localhost:" + replyPort.getLocalPort(), to, message));
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + frame.length);
         Frames.writeHeader(bytes, ByteParts.of(frame));
-        connection.write(ByteBuffer.wrap(Frames.greeting(Engine.BUILT_IN, 7)));
+        connection.write(ByteBuffer.wrap(Frames.greeting(Transport.DIRECT, 7)));
         connection.write(bytes.put(frame).flip());
         return socket;
     }
@@ -97,7 +97,7 @@ class PeerImpersonationTest {
             TlsConnection connection = tls.accept(back, back.getInputStream(), TIMEOUT_MILLIS);
             connection.write(ByteBuffer.wrap(new byte[] {1}));
             DataInputStream in = new DataInputStream(connection.input());
-            Frames.readGreeting(Engine.BUILT_IN, in);
+            Frames.readGreeting(Transport.DIRECT, in);
             byte[] frame = new byte[in.readInt()];
             in.readInt(); // its checksum
             in.readFully(frame);

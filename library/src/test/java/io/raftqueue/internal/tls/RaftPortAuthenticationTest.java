@@ -3,9 +3,9 @@ package io.raftqueue.internal.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.LoggedLines;
@@ -86,7 +86,7 @@ class RaftPortAuthenticationTest {
     /** Whether the node responds to a greeting, as it does for a member. */
     private static boolean isAccepted(Socket socket) {
         try (socket) {
-            socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
+            socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
             return socket.getInputStream().read() >= 0;
         } catch (IOException refused) {
             return false;
@@ -198,7 +198,7 @@ class RaftPortAuthenticationTest {
     void connectionIsClosedWhenCertificateExpires() throws Exception {
         Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(4);
         try (Socket socket = dial(context(SHOP.issue(end.minusSeconds(60), end, "urn:raftqueue:shop:node02")))) {
-            socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
+            socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
             assertThat(socket.getInputStream().read()).isPositive();
             socket.setSoTimeout(30_000);
             assertThat(isClosedByPeer(socket)).isTrue();
@@ -209,7 +209,7 @@ class RaftPortAuthenticationTest {
     @Test
     void compromisedCertificateIsLockedOutImmediately() throws Exception {
         try (Socket socket = dial(context(SHOP.member("node02")))) {
-            socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
+            socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
             assertThat(socket.getInputStream().read()).isPositive();
             NodeInternals.of(node).tls().lockOut(id -> id.equals("node02"));
             assertThat(isClosedByPeer(socket)).isTrue();
@@ -237,7 +237,7 @@ class RaftPortAuthenticationTest {
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {protocol});
         socket.setSSLParameters(parameters);
-        socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
+        socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
         assertThat(socket.getInputStream().read()).isPositive();
         return socket;
     }

@@ -2,8 +2,8 @@ package io.raftqueue.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Engine;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.text.HostPort;
@@ -67,7 +67,7 @@ class ReplacedConnectionTest {
         NodeTls tls =
                 NodeTls.ofMember(Tls.pem(shop.member("node01").writeTo(directory.resolve("node01.pem"))), "node01");
         var peers = new PeerPort(
-                Engine.BUILT_IN,
+                Transport.DIRECT,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
                 tls,
                 new Recorder(),
@@ -92,7 +92,7 @@ class ReplacedConnectionTest {
 
     private Socket greet(SSLContext member) throws IOException {
         Socket socket = member.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
-        socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 7));
+        socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
         return socket;
     }
 

@@ -10,7 +10,7 @@ import io.raftqueue.RaftQueueException.Retry;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.HttpAdapterBuilder;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.server.chaos.HistoryWriter.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,7 +61,7 @@ public final class EmbeddedMember {
         Map<String, String> flags = HttpClients.flags(arguments);
         Clients.exitWithParent();
         RaftNodeBuilder builder = RaftNode.builder()
-                .engine(TestEngine.SELECTED)
+                .transport(TestTransport.SELECTED)
                 .id(flags.get("-id"))
                 .directory(Path.of(flags.get("-dir")))
                 .raftAddress(flags.get("-raddr"))

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.jgroups.RaftChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jgroups.Address;
@@ -10,14 +9,16 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.Util;
 
 /**
- * The addresses of members within the Raft protocols. They identify data directories, unlike those of the channel,
+ * The addresses of members within the Raft protocols. They identify data directories, unlike those of a JGroups view,
  * which change with every restart. So a vote survives a restart, and a member with a new disk is a different server.
  */
-final class Addresses {
+public final class Addresses {
+    /** How much of a node's ID a JGroups address can hold. */
+    public static final int MAX_ID_BYTES = 255;
 
     private Addresses() {}
 
-    static Address of(UUID incarnation, String raftId) {
+    public static Address of(UUID incarnation, String raftId) {
         return new ExtendedUUID(incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits())
                 .put(RAFT.raft_id_key, name(incarnation, raftId).getBytes(StandardCharsets.UTF_8));
     }
@@ -28,7 +29,7 @@ final class Addresses {
      */
     static String name(UUID incarnation, String raftId) {
         byte[] bytes = raftId.getBytes(StandardCharsets.UTF_8);
-        boolean intact = bytes.length <= RaftChannel.MAX_ID_BYTES && raftId.equals(Util.bytesToString(bytes));
+        boolean intact = bytes.length <= MAX_ID_BYTES && raftId.equals(Util.bytesToString(bytes));
         return intact ? raftId : "member " + incarnation;
     }
 

@@ -4,9 +4,6 @@ import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftHost;
-import io.raftqueue.internal.jgroups.EngineLog;
-import io.raftqueue.internal.jgroups.NodeRaft;
-import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.log.SegmentedLog;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +25,6 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.RaftHeader;
 import org.jgroups.protocols.raft.Role;
-import org.jgroups.raft.StateMachine;
 import org.jgroups.raft.util.CommitTable;
 import org.jgroups.stack.Protocol;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +44,7 @@ public final class HardenedRaft extends NodeRaft {
     private final Map<UUID, Long> lastSent = new HashMap<>();
 
     /** Not volatile: a thread only asks whether it wrote this itself. */
-    private @Nullable Thread engineThread;
+    private @Nullable Thread raftThread;
 
     private @Nullable RaftHost host;
     private @Nullable Configuration configuration;
@@ -61,7 +57,7 @@ public final class HardenedRaft extends NodeRaft {
     private volatile List<String> voters = List.of();
     private volatile Role role = Role.Learner;
     private volatile boolean shutDown;
-    private volatile RaftChannel.@Nullable Node node;
+    private volatile @Nullable HostNode node;
     private volatile @Nullable Log readOnlyLog;
 
     HardenedRaft(String name) {
@@ -81,23 +77,23 @@ public final class HardenedRaft extends NodeRaft {
         log_impl = new WritableLog(server);
     }
 
-    void attach(RaftChannel.Node owner, SegmentedLog segments) {
+    void attach(HostNode owner, SegmentedLog segments) {
         node = owner;
-        readOnlyLog = new EngineLog(segments, this::commitIndex);
+        readOnlyLog = new ReadOnlyLog(segments, this::commitIndex);
     }
 
     /** Marks the caller as the Raft thread, which is a different thread from batch to batch. */
     void enter() {
-        engineThread = Thread.currentThread();
+        raftThread = Thread.currentThread();
     }
 
     @Override
-    protected boolean isEngineThread() {
-        return engineThread == Thread.currentThread();
+    boolean isRaftThread() {
+        return raftThread == Thread.currentThread();
     }
 
     @Override
-    protected RaftChannel.Node node() {
+    HostNode node() {
         return Objects.requireNonNull(node);
     }
 
@@ -302,7 +298,7 @@ public final class HardenedRaft extends NodeRaft {
     @Override
     @ManagedAttribute(description = "The current leader, if one is known")
     public @Nullable Address leader() {
-        return shutDown && !isEngineThread() ? null : super.leader();
+        return shutDown && !isRaftThread() ? null : super.leader();
     }
 
     @Override
@@ -313,13 +309,13 @@ public final class HardenedRaft extends NodeRaft {
 
     @Override
     public List<String> members() {
-        return isEngineThread() ? voterNames : voters;
+        return isRaftThread() ? voterNames : voters;
     }
 
     @Override
     public Log log() {
         Log readOnly = readOnlyLog;
-        return readOnly == null || isEngineThread() ? log_impl : readOnly;
+        return readOnly == null || isRaftThread() ? log_impl : readOnly;
     }
 
     @Override
@@ -337,19 +333,13 @@ public final class HardenedRaft extends NodeRaft {
         log().forEach(function);
     }
 
-    /** A {@code RaftHandle} sets the state machine when it is created. */
-    @Override
-    public RAFT stateMachine(StateMachine machine) {
-        return queues.equals(machine) ? this : super.stateMachine(machine);
-    }
-
     /** Does nothing, like the original once the state is loaded. The node loads it when it starts. */
     @Override
     public void initStateMachineFromLog() {}
 
     @Override
     public void handleUpRequest(Message message, RaftHeader header) {
-        requireEngine();
+        requireRaftThread();
         super.handleUpRequest(message, header);
     }
 

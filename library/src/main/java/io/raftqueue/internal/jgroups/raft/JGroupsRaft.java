@@ -1,13 +1,12 @@
 package io.raftqueue.internal.jgroups.raft;
 
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftHost;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftStorage;
 import io.raftqueue.internal.consensus.TermSearch;
-import io.raftqueue.internal.jgroups.NodeRaft;
-import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.log.SegmentedLog;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +22,7 @@ import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jgroups-raft engine of one node: three protocols for the top of its stack, and the calls by which its Raft thread
+ * The Raft engine of one node: three protocols for the top of its stack, and the calls by which its Raft thread
  * drives them. They also work without a channel, so simulations run them deterministically.
  */
 public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
@@ -32,11 +31,14 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     private final HardenedElection election;
     private final RaftLink link;
 
-    /** @param name the node's ID */
-    public JGroupsRaft(String name) {
+    /**
+     * @param name the node's ID
+     * @param transport decides the format of votes
+     */
+    public JGroupsRaft(String name, Transport transport) {
         raft = new HardenedRaft(name);
         election = new HardenedElection(raft);
-        link = new RaftLink(raft, election);
+        link = new RaftLink(raft, election, transport);
         link.setUpProtocol(election);
         election.setDownProtocol(link).setUpProtocol(raft);
         raft.setDownProtocol(election);
@@ -52,7 +54,7 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     }
 
     /** Returns the handle for a channel whose stack has the {@link #protocols}. */
-    public RaftHandle attach(JChannel channel, RaftChannel.Node node, SegmentedLog log) {
+    public RaftHandle attach(JChannel channel, HostNode node, SegmentedLog log) {
         ExtendedUUID.setPrintFunction(RAFT.print_function); // as RAFT.init does, so that addresses print as node IDs
         raft.attach(node, log);
         return new RaftHandle(channel, raft.stateMachine());
@@ -108,6 +110,8 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     public void onVote(UUID from, RaftMessage response) {
         raft.enter();
         if (response instanceof RaftMessage.VoteWithLog vote) {
+            link.deliver(from, vote);
+        } else if (response instanceof RaftMessage.VoteResponse vote && vote.granted()) {
             link.deliver(from, vote);
         }
     }

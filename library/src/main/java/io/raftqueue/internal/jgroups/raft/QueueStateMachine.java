@@ -1,7 +1,6 @@
 package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.consensus.Entry;
-import io.raftqueue.internal.jgroups.AppliedState;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -33,7 +32,7 @@ final class QueueStateMachine implements StateMachine {
     @Override
     public byte @Nullable [] apply(byte[] command, int offset, int length, boolean serializeResponse) {
         Entry entry = next;
-        if (entry == null || queues == null || !raft.isEngineThread()) {
+        if (entry == null || queues == null || !raft.isRaftThread()) {
             return readOnly().apply(command, offset, length, serializeResponse);
         }
         try {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.jgroups.raft;
 
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftHost;
@@ -34,20 +35,28 @@ import org.jspecify.annotations.Nullable;
  * The protocol below {@code ELECTION} and {@code RAFT}. It marshals their messages as {@link RaftMessage}s, which travel
  * through the rest of the stack as payloads. So they carry a cluster ID, a stack's encryption covers them, which it
  * does not do for headers, and no {@code ObjectMessage} is read from the network. Public for JMX.
+ *
+ * <p>A vote of {@code ELECTION} names the voter's last entry, and the candidate compares the logs. Only the JGroups
+ * transport has a message for that. In the format of the direct transport, which older releases read, the voter
+ * compares the logs and sends the result.
  */
 @MBean(description = "Marshals the messages of jgroups-raft")
 public final class RaftLink extends Protocol {
 
     private final HardenedRaft raft;
     private final short electionId;
+    private final Transport transport;
 
     // Confined to the Raft thread.
     private boolean transfer;
+    private RaftMessage.@Nullable VoteRequest sentRequest;
+    private RaftMessage.@Nullable VoteRequest receivedRequest;
     private @Nullable AppendResult result;
 
-    RaftLink(HardenedRaft raft, HardenedElection election) {
+    RaftLink(HardenedRaft raft, HardenedElection election, Transport transport) {
         this.raft = raft;
         this.electionId = election.getId();
+        this.transport = transport;
     }
 
     /** Sets whether the next vote request is for a leadership transfer, which jgroups-raft does not know. */
@@ -61,7 +70,7 @@ public final class RaftLink extends Protocol {
         if (header == null) {
             return down_prot.down(message);
         }
-        if (!raft.isEngineThread()) {
+        if (!raft.isRaftThread()) {
             throw new UnsupportedOperationException("only the node's Raft thread sends the messages of jgroups-raft");
         }
         try {
@@ -81,10 +90,7 @@ public final class RaftLink extends Protocol {
         } else if (header instanceof VoteResponse && to.equals(raft.getAddress())) {
             deliver(host.self(), electionId, header);
         } else if (header instanceof VoteResponse) {
-            DataInput fields = fields(header);
-            long lastTerm = Bits.readLongCompressed(fields);
-            long lastIndex = Bits.readLongCompressed(fields);
-            host.send(Addresses.incarnation(to), new RaftMessage.VoteWithLog(term, lastIndex, lastTerm));
+            host.send(Addresses.incarnation(to), toVote(header));
         } else if (header instanceof AppendEntriesResponse) {
             result = Util.readStreamable(AppendResult::new, fields(header));
         } else if (to != null && message.getObject() instanceof LogEntries entries) {
@@ -102,6 +108,17 @@ public final class RaftLink extends Protocol {
         }
     }
 
+    private RaftMessage toVote(RaftHeader header) throws IOException {
+        if (transport == Transport.DIRECT) {
+            return new RaftMessage.VoteResponse(
+                    header.currTerm(), raft.host().isUpToDate(Objects.requireNonNull(receivedRequest)));
+        }
+        DataInput fields = fields(header);
+        long lastTerm = Bits.readLongCompressed(fields);
+        long lastIndex = Bits.readLongCompressed(fields);
+        return new RaftMessage.VoteWithLog(header.currTerm(), lastIndex, lastTerm);
+    }
+
     /** Returns the fields after the term. Headers have no getters. */
     private static DataInput fields(RaftHeader header) throws IOException {
         var out = new ByteArrayDataOutputStream(header.serializedSize());
@@ -115,6 +132,7 @@ public final class RaftLink extends Protocol {
         RaftHost host = raft.host();
         long last = raft.lastAppended();
         var request = new RaftMessage.VoteRequest(term, last, host.storage().termAt(last), transfer);
+        sentRequest = request;
         for (Member voter : Objects.requireNonNull(host.configuration()).voters()) {
             if (!voter.incarnation().equals(host.self())) {
                 host.send(voter.incarnation(), request);
@@ -124,11 +142,18 @@ public final class RaftLink extends Protocol {
     }
 
     void deliver(UUID from, RaftMessage.VoteRequest request) {
+        receivedRequest = request;
         deliver(from, electionId, new VoteRequest(request.term()));
     }
 
     void deliver(UUID from, RaftMessage.VoteWithLog vote) {
         deliver(from, electionId, new VoteResponse(vote.term(), vote.lastTerm(), vote.lastIndex()));
+    }
+
+    /** A granted vote says that the voter's log ends at or before the entry in the request, so that bound stands for it. */
+    void deliver(UUID from, RaftMessage.VoteResponse granted) {
+        RaftMessage.VoteRequest request = Objects.requireNonNull(sentRequest);
+        deliver(from, new RaftMessage.VoteWithLog(granted.term(), request.lastIndex(), request.lastTerm()));
     }
 
     void deliver(UUID from, AppendResult response) {

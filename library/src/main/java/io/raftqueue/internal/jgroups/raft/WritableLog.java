@@ -3,7 +3,6 @@ package io.raftqueue.internal.jgroups.raft;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftHost;
 import io.raftqueue.internal.consensus.RaftStorage;
-import io.raftqueue.internal.jgroups.StorageLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

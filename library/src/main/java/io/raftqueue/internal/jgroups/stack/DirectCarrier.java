@@ -90,8 +90,8 @@ final class DirectCarrier extends Carrier {
     }
 
     @Override
-    public boolean runsOtherEngine(String address) {
-        return connections.runsOtherEngine(address);
+    public boolean usesOtherTransport(String address) {
+        return connections.usesOtherTransport(address);
     }
 
     @Override

@@ -16,8 +16,8 @@ import org.jgroups.fork.ForkChannel;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 
-/** A JGroups channel with a {@link Carrier} on top of its stack, and the engine's protocols above that. */
-public final class PeerStack implements AutoCloseable {
+/** A JGroups channel with a {@link Carrier} on top of its stack, and the Raft protocols above that. */
+public final class PeerStack implements NodeStack {
     private static final String CLUSTER = "raftqueue";
 
     private final JChannel channel;
@@ -81,7 +81,7 @@ public final class PeerStack implements AutoCloseable {
         return channel instanceof ForkChannel ? stack.getDownProtocol() : stack.getTopProtocol();
     }
 
-    /** Adds protocols to the top of the stack, the lowest first. */
+    @Override
     public synchronized void add(List<Protocol> protocols) throws Exception {
         for (Protocol protocol : protocols) {
             Protocol below = topOf(channel);
@@ -105,24 +105,27 @@ public final class PeerStack implements AutoCloseable {
         stack.setDownProtocol(protocol);
     }
 
+    @Override
+    public List<Protocol> protocols() {
+        return protocolsOf(channel);
+    }
+
+    @Override
     public JChannel channel() {
         return channel;
     }
 
-    /** Whether the transport is {@link RaftPortTransport}, which the node's certificates can protect. */
+    @Override
     public boolean usesRaftPort() {
         return carrier instanceof DirectCarrier;
     }
 
+    @Override
     public PeerLinks links() {
         return carrier;
     }
 
-    /**
-     * Connects the channel.
-     *
-     * @param onDisconnect runs when the channel disconnects, whoever closes it; it must be safe to repeat
-     */
+    @Override
     public synchronized void connect(Runnable onDisconnect) throws Exception {
         for (Iterator<Protocol> upward = forked.descendingIterator(); upward.hasNext(); ) {
             upward.next().start();

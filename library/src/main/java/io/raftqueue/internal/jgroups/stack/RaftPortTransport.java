@@ -1,6 +1,6 @@
 package io.raftqueue.internal.jgroups.stack;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.PeerConnections;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;
@@ -49,7 +49,7 @@ public final class RaftPortTransport extends TP {
     /** Binds the port, and returns the carrier for this transport. */
     Carrier listen(PeerEndpoint endpoint, PeerPort.Listener receiver, boolean shipped) throws IOException {
         advertised = endpoint.advertised().toString();
-        PeerConnections bound = endpoint.listen(Engine.JGROUPS_RAFT, new Inbound(receiver, shipped));
+        PeerConnections bound = endpoint.listen(Transport.JGROUPS, new Inbound(receiver, shipped));
         connections = bound;
         bind_addr = endpoint.bind().resolve().getAddress();
         return new DirectCarrier(this, bound, receiver, shipped);

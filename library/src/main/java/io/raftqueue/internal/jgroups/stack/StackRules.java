@@ -13,7 +13,7 @@ import org.jgroups.stack.Protocol;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Refuses the stacks on which the engine would be unsafe, or could not work. */
+/** Refuses the stacks on which a node would be unsafe, or could not work. */
 final class StackRules {
     private static final Logger LOG = LoggerFactory.getLogger(StackRules.class);
 

@@ -6,13 +6,13 @@ import org.jgroups.JChannel;
 import org.jgroups.fork.ForkChannel;
 import org.jgroups.stack.Protocol;
 
-/** Where the channel of the jgroups-raft engine comes from. */
+/** Where the channel of the JGroups transport comes from. */
 public sealed interface StackSource permits StackXml, StackSource.Given {
     /**
      * Checks the stack without opening anything.
      *
      * @param tls whether the node has certificates
-     * @throws IllegalStateException with the remedy, if the engine cannot run on it
+     * @throws IllegalStateException with the remedy, if a node cannot run on it
      */
     void check(boolean tls);
 

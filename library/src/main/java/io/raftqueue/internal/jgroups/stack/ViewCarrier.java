@@ -265,12 +265,12 @@ final class ViewCarrier extends Carrier {
         }
         return address.equals(endpoint.advertised().toString())
                 ? null
-                : "no node in the JGroups view has exactly this Raft address: it is down, or runs another engine or stack";
+                : "no node in the JGroups view has exactly this Raft address: it is down, or uses another transport or stack";
     }
 
-    /** A node of the built-in engine is never in the view. */
+    /** A node on the direct transport is never in the view. */
     @Override
-    public boolean runsOtherEngine(String address) {
+    public boolean usesOtherTransport(String address) {
         return false;
     }
 

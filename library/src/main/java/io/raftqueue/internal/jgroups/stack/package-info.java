@@ -1,12 +1,12 @@
 /**
- * The JGroups stack below the protocols of the jgroups-raft engine.
+ * The transports below the protocols of jgroups-raft. Each is a {@code NodeStack}.
  *
  * <ul>
+ * <li>{@code DirectStack} is the default: the node's own connections, with no JGroups protocol in between.
  * <li>{@code PeerStack} creates the channel from a {@code StackSource}, once {@code StackRules} accept it.
  * <li>A {@code Carrier} sends every peer frame as the payload of a JGroups message. {@code DirectCarrier} addresses
  *     peers by their Raft address, over {@code RaftPortTransport}, whose wire format is {@code MessageFrames}. On any
  *     other transport, {@code ViewCarrier} finds them through the view.
- * <li>{@code EngineChannel} puts the engine on top, and {@code ProtocolBean} shows each protocol in JMX.
  * </ul>
  */
 @NullMarked

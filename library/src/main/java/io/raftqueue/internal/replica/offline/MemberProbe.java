@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica.offline;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.jgroups.stack.PeerStack;
 import io.raftqueue.internal.jgroups.stack.StackXml;
-import io.raftqueue.internal.log.StoredEngine;
+import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerConnections;
 import io.raftqueue.internal.net.PeerEndpoint;
@@ -52,7 +52,7 @@ final class MemberProbe implements PeerPort.Listener {
      * @throws IOException if this node's own address cannot be used
      */
     static Map<String, ProbeResult> probe(
-            StoredEngine engine,
+            StoredTransport transport,
             String name,
             HostPort localAddress,
             Collection<String> addresses,
@@ -60,8 +60,8 @@ final class MemberProbe implements PeerPort.Listener {
             throws IOException, InterruptedException {
         var listener = new MemberProbe();
         var endpoint = PeerEndpoint.of(localAddress, null, tls);
-        if (engine == StoredEngine.BUILT_IN) {
-            try (PeerConnections connections = endpoint.listen(Engine.BUILT_IN, listener)) {
+        if (transport == StoredTransport.DIRECT) {
+            try (PeerConnections connections = endpoint.listen(Transport.DIRECT, listener)) {
                 connections.open();
                 return listener.ask(connections, name, localAddress, addresses);
             }

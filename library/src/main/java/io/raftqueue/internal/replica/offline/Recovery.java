@@ -6,7 +6,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.NodeIdentity;
-import io.raftqueue.internal.log.StoredEngine;
+import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -120,12 +120,12 @@ public final class Recovery {
 
     private Map<String, ProbeResult> probeMembers(@Nullable String raftAddress, @Nullable Tls tls)
             throws InterruptedException {
-        StoredEngine engine = engine();
-        if (engine == StoredEngine.OWN_STACK) {
+        StoredTransport transport = transport();
+        if (transport == StoredTransport.OWN_STACK) {
             throw new IllegalStateException(
                     "recover cannot look for the other members on your own JGroups stack: stop them all, start "
                             + identity.name()
-                            + " once with -engine=jgroups-raft and without that stack, stop it, and recover again");
+                            + " once with -transport=jgroups and without that stack, stop it, and recover again");
         }
         Member self = members.member(identity.incarnation());
         String local = raftAddress != null ? raftAddress : self == null ? null : self.raftAddress();
@@ -137,7 +137,7 @@ public final class Recovery {
         NodeTls certificates = tls == null ? null : NodeTls.ofMember(tls, identity.name());
         try {
             HostPort at = HostPort.parse("raftAddress", local, HostPort.Use.CONNECT);
-            return MemberProbe.probe(engine, identity.name(), at, addresses, certificates);
+            return MemberProbe.probe(transport, identity.name(), at, addresses, certificates);
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot contact the other members from " + local + " (" + e.getMessage()
@@ -151,9 +151,9 @@ public final class Recovery {
         }
     }
 
-    private StoredEngine engine() {
+    private StoredTransport transport() {
         try (NioDirectory disk = NioDirectory.open(directory)) {
-            return DataDirectory.engineOf(disk);
+            return DataDirectory.transportOf(disk);
         } catch (LogException | IOException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

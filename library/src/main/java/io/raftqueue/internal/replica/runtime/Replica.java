@@ -13,8 +13,8 @@ public interface Replica extends QueueBackend, ClusterMember {
      * Starts a replica. When this returns it runs, but may not know a leader yet. The listeners of the options are
      * called on the replica's threads, in order, and must not block.
      */
-    static Replica start(NodeOptions options, EngineChoice engine, Timing timing, HeapBudget heap) {
-        return new RunningReplica(options, engine, timing, heap);
+    static Replica start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
+        return new RunningReplica(options, transport, timing, heap);
     }
 
     @Override

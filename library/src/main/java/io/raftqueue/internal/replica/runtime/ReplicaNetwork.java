@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica.runtime;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.DuplicateProcesses;
 import io.raftqueue.internal.net.DuplicateProcesses.Verdict;
 import io.raftqueue.internal.net.PeerCodec;
@@ -32,7 +32,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaNetwork.class);
 
     private final RaftThread thread;
-    private final Engine engine;
+    private final Transport transport;
     /** The number of the process at the other end of each connection. */
     private final ConcurrentMap<HostPort, Long> processes = new ConcurrentHashMap<>();
     /** The member that each of these processes runs, so that its loss can be reported. */
@@ -50,9 +50,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
 
     private volatile @Nullable PeerLinks links;
 
-    ReplicaNetwork(RaftThread thread, Engine engine, PeerEndpoint endpoint) {
+    ReplicaNetwork(RaftThread thread, Transport transport, PeerEndpoint endpoint) {
         this.thread = thread;
-        this.engine = engine;
+        this.transport = transport;
         this.process = endpoint.processId();
         this.tls = endpoint.tls();
     }
@@ -100,13 +100,13 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     }
 
     @Override
-    public Engine engine() {
-        return engine;
+    public Transport transport() {
+        return transport;
     }
 
     @Override
-    public boolean runsOtherEngine(String raftAddress) {
-        return links().runsOtherEngine(raftAddress);
+    public boolean usesOtherTransport(String raftAddress) {
+        return links().usesOtherTransport(raftAddress);
     }
 
     @Override

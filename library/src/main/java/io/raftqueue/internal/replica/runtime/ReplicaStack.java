@@ -1,22 +1,23 @@
 package io.raftqueue.internal.replica.runtime;
 
-import io.raftqueue.Engine;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.ConsensusOptions;
-import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.jgroups.NodeChannel;
-import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.jgroups.TestedVersion;
+import io.raftqueue.internal.jgroups.raft.Addresses;
+import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
-import io.raftqueue.internal.jgroups.stack.EngineChannel;
+import io.raftqueue.internal.jgroups.stack.DirectStack;
+import io.raftqueue.internal.jgroups.stack.NodeStack;
 import io.raftqueue.internal.jgroups.stack.PeerStack;
 import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
-import io.raftqueue.internal.jgroups.stack.TestedVersion;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.log.DataDirectory;
@@ -24,12 +25,11 @@ import io.raftqueue.internal.log.DirectoryInUseException;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
-import io.raftqueue.internal.log.StoredEngine;
+import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.log.WrongDirectoryException;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.membership.StoredConfiguration;
-import io.raftqueue.internal.net.PeerConnections;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.Environment;
@@ -90,12 +90,12 @@ final class ReplicaStack {
 
     private ReplicaStack(
             NodeOptions options,
-            EngineChoice choice,
+            TransportChoice choice,
             Timing timing,
             HeapBudget heap,
             Supervisor supervisor,
             ReplicaEvents events,
-            RaftChannel.Node node,
+            HostNode node,
             Consumer<Throwable> onFailure)
             throws Exception {
         this.options = options;
@@ -127,7 +127,7 @@ final class ReplicaStack {
                         + "bootstrap(), members(…), join(…) or awaitJoin()");
             }
             this.directory = DataDirectory.open(
-                    disk, options.id(), UUID::randomUUID, engine -> choice.checkDirectory(options.directory(), engine));
+                    disk, options.id(), UUID::randomUUID, stored -> choice.checkDirectory(options.directory(), stored));
             undo.add(directory::close);
             if (tls != null) {
                 tls.setMemberId(directory.identity().name());
@@ -137,15 +137,20 @@ final class ReplicaStack {
             undo.add(log::close);
             String raftAddress = raftAddress();
             this.raft = new RaftThread(clock, heap.limits(), onFailure);
-            StoredEngine stored = choice.resolve(DataDirectory.engineOf(disk));
+            StoredTransport stored = choice.resolve(DataDirectory.transportOf(disk));
             var endpoint = PeerEndpoint.of(
                     HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
-            this.network = new ReplicaNetwork(raft, EngineChoice.engineOf(stored), endpoint);
-            Wiring wiring = stored == StoredEngine.BUILT_IN
-                    ? wireBuiltIn(endpoint, node, undo)
-                    : wireJGroupsRaft(choice.stack(), endpoint, node, undo);
-            this.channel = wiring.channel();
-            directory.recordEngine(stored);
+            Transport transport = TransportChoice.transportOf(stored);
+            this.network = new ReplicaNetwork(raft, transport, endpoint);
+            NodeStack peers = openTransport(transport, choice.stack(), endpoint);
+            undo.add(peers::close);
+            if (peers.usesRaftPort()) {
+                endpoint.warnIfExposed();
+            }
+            network.sendThrough(peers.links());
+            var engine = new JGroupsRaft(id(), transport);
+            this.channel = new NodeChannel(peers, engine, node, log);
+            directory.recordTransport(stored);
             this.core = new ReplicaFacade(new Environment(
                     new LocalNode(
                             directory.identity(),
@@ -155,7 +160,7 @@ final class ReplicaStack {
                             options.begin(),
                             directory::adoptCluster),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
-                    wiring.engine(),
+                    engine,
                     log,
                     network,
                     completions,
@@ -177,41 +182,25 @@ final class ReplicaStack {
         }
     }
 
-    /** The parts that differ between the engines. */
-    private record Wiring(RaftEngine.Factory engine, NodeChannel channel) {}
-
-    private Wiring wireBuiltIn(PeerEndpoint endpoint, RaftChannel.Node node, Undo undo) throws Exception {
-        endpoint.warnIfExposed();
-        PeerConnections connections = endpoint.listen(Engine.BUILT_IN, network);
-        undo.add(connections::close);
-        network.sendThrough(connections);
-        var facade = new RaftChannel(id(), node, log, connections);
-        return new Wiring(RaftEngine.builtIn(), facade);
-    }
-
-    private Wiring wireJGroupsRaft(@Nullable StackSource own, PeerEndpoint endpoint, RaftChannel.Node node, Undo undo)
+    private NodeStack openTransport(Transport transport, @Nullable StackSource own, PeerEndpoint endpoint)
             throws Exception {
-        TestedVersion.check(); // the directory may have chosen the engine
-        PeerStack peers = PeerStack.open(own == null ? StackXml.SHIPPED : own, id(), endpoint, network);
-        undo.add(peers::close);
-        if (peers.usesRaftPort()) {
-            endpoint.warnIfExposed();
+        if (transport == Transport.DIRECT) {
+            return DirectStack.open(id(), Addresses.of(directory.identity().incarnation(), id()), endpoint, network);
         }
-        network.sendThrough(peers.links());
-        var engine = new JGroupsRaft(id());
-        return new Wiring(engine, new EngineChannel(peers, engine, node, log));
+        return PeerStack.open(own == null ? StackXml.SHIPPED : own, id(), endpoint, network);
     }
 
     static ReplicaStack open(
             NodeOptions options,
-            EngineChoice choice,
+            TransportChoice choice,
             Timing timing,
             HeapBudget heap,
             Supervisor supervisor,
             ReplicaEvents events,
-            RaftChannel.Node node,
+            HostNode node,
             Consumer<Throwable> onFailure) {
         try {
+            TestedVersion.check();
             choice.check(options.tls() != null);
             return new ReplicaStack(options, choice, timing, heap, supervisor, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {

@@ -11,7 +11,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
@@ -66,7 +66,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A replica on real disks, sockets and threads: a {@link ReplicaFacade} in the JGroups stack of {@link ReplicaStack}. */
-final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
+final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
     private static final long TICK_MILLIS = 20;
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
@@ -99,14 +99,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
 
-    RunningReplica(NodeOptions options, EngineChoice engine, Timing timing, HeapBudget heap) {
+    RunningReplica(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
         this.heap = heap;
         this.supervisor = new Supervisor(options.id().isEmpty() ? "node" : options.id());
         this.clock = timing.clock();
         this.listeners = options.listeners();
         this.stack = Uninterruptible.supply(
                 "raftqueue-start",
-                () -> ReplicaStack.open(options, engine, timing, heap, supervisor, this, this, this::fail));
+                () -> ReplicaStack.open(options, transport, timing, heap, supervisor, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
         this.published = core.status();
@@ -303,7 +303,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         // The batch's sender, epoch and serial are ignored: the state would reject them, or mistake them for this
         // node's.
         List<Command> commands = CommandCodec.decode(batch).commands();
-        RuntimeException rejection = EngineBatch.rejection(commands, options);
+        RuntimeException rejection = HandleBatch.rejection(commands, options);
         if (rejection != null) {
             return CompletableFuture.failedFuture(rejection);
         }
@@ -314,7 +314,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                             ? closedException()
                             : new NoLeaderException("not applied: not leader (" + describeNode() + ")"));
         }
-        return EngineBatch.combineResults(
+        return HandleBatch.combineResults(
                 submitTogether(commands, clock.nanoTime() + options.deadline().toNanos()));
     }
 

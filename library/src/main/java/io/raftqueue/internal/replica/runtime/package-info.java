@@ -4,7 +4,7 @@
  *
  * <p>{@code Replica} is what a node uses, and {@code RunningReplica} implements it. {@code ReplicaStack} opens and closes
  * the directory, the log, the executors and the JGroups channel. {@code RaftThread} runs the core in batches, and
- * {@code ReplicaNetwork} carries its messages. {@code EngineBatch} checks what arrives through the jgroups-raft API.
+ * {@code ReplicaNetwork} carries its messages. {@code HandleBatch} checks what arrives through the jgroups-raft API.
  *
  * <p>Invariant: batches never overlap, and after a failure no further batch runs.
  */

@@ -1,8 +1,10 @@
 package io.raftqueue.internal.replica.status;
 
+import io.raftqueue.Engine;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.Role;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.net.PeerCodec;
@@ -53,7 +55,9 @@ final class NodeMetrics {
         stats.put("state", role.title());
         stats.put("term", Long.toString(f.term()));
         stats.put("id", source.self().name());
-        stats.put("engine", source.network().engine().toString());
+        Transport transport = source.network().transport();
+        stats.put("transport", transport.toString());
+        stats.put("engine", (transport == Transport.DIRECT ? Engine.BUILT_IN : Engine.JGROUPS_RAFT).toString());
         stats.put("cluster", f.clusterId() == null ? "" : ClusterId.shortId(f.clusterId()));
         stats.put("leader", leader == null ? "" : leader.id());
         stats.put("leader_raft_address", leader == null ? "" : leader.raftAddress());

@@ -2,9 +2,9 @@ package io.raftqueue.internal.jgroups.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Engine;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ClusterFixture;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,15 +21,15 @@ class NodeIdsTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"JGROUPS_RAFT,2", "JGROUPS_RAFT,84", "JGROUPS_RAFT,128", "BUILT_IN,128"})
-    void everyValidIdJoinsAndCommits(Engine engine, int length) throws InterruptedException {
+    @CsvSource({"JGROUPS,2", "JGROUPS,84", "JGROUPS,128", "DIRECT,128"})
+    void everyValidIdJoinsAndCommits(Transport transport, int length) throws InterruptedException {
         String firstId = "甲".repeat(length);
         String secondId = "乙".repeat(length);
         try (var places = new ClusterFixture(directory, 2);
                 RaftNode first =
-                        builder(places, 1, engine).id(firstId).bootstrap().start();
+                        builder(places, 1, transport).id(firstId).bootstrap().start();
                 RaftNode second =
-                        builder(places, 2, engine).id(secondId).awaitJoin().start()) {
+                        builder(places, 2, transport).id(secondId).awaitJoin().start()) {
             first.awaitReady(Stacks.TIMEOUT);
             first.join(secondId, places.raftAddress(2), Duration.ofSeconds(20)).join();
             ClusterFixture.awaitVoters(first, 2);
@@ -40,9 +40,9 @@ class NodeIdsTest {
         }
     }
 
-    private static RaftNodeBuilder builder(ClusterFixture places, int node, Engine engine) {
+    private static RaftNodeBuilder builder(ClusterFixture places, int node, Transport transport) {
         return RaftNode.builder()
-                .engine(engine)
+                .transport(transport)
                 .directory(places.directory(node))
                 .raftAddress(places.raftAddress(node));
     }

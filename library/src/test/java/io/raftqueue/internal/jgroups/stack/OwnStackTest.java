@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.Engine;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
@@ -239,7 +239,7 @@ class OwnStackTest {
         String xml = file(tcp);
         Tls tls = Tls.pem(new TestAuthority("shop").member("node01").writeTo(directory.resolve("node01.pem")));
         assertRefused(builder -> builder.jgroupsStack("missing.xml"), "no such file or resource");
-        assertRefused(builder -> builder.jgroupsStack(xml).engine(Engine.BUILT_IN), "uses no JGroups stack");
+        assertRefused(builder -> builder.jgroupsStack(xml).transport(Transport.DIRECT), "uses no JGroups stack");
         assertRefused(builder -> builder.jgroupsStack(xml).tls(tls), "cannot protect");
 
         JChannel main = channel(Stacks.withOnTop(tcp, "<FORK/>"), 1);

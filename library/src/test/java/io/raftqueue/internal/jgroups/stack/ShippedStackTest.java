@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerMessage;
@@ -53,7 +53,7 @@ class ShippedStackTest {
     Path directory;
 
     private ClusterFixture cluster(int nodes) {
-        return new ClusterFixture(directory, nodes).on(Engine.JGROUPS_RAFT);
+        return new ClusterFixture(directory, nodes).on(Transport.JGROUPS);
     }
 
     @Test
@@ -184,7 +184,7 @@ class ShippedStackTest {
                 var log = new LoggedLines(PeerPort.class)) {
             cluster.startAt(1, RaftNodeBuilder::awaitJoin); // it knows no members yet, so it listens to every node
             try (var socket = new Socket("localhost", cluster.port(1))) {
-                ByteBuffer out = ByteBuffer.allocate(4096).put(Frames.greeting(Engine.JGROUPS_RAFT, 7));
+                ByteBuffer out = ByteBuffer.allocate(4096).put(Frames.greeting(Transport.JGROUPS, 7));
                 for (ByteParts frame : List.of(MessageFrames.encode(carried, null, true), ByteParts.of(flagged))) {
                     Frames.writeHeader(out, frame);
                     out.put(frame.join());

@@ -3,7 +3,7 @@ package io.raftqueue.internal.jgroups.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
@@ -48,7 +48,7 @@ class StackFormatsTest {
         var ping = new Announcement(Announcement.PING, 7, 8, "a:1");
         assertThat(HEX.formatHex(ping.encode().join())).isEqualTo(PING);
         assertThat(Announcement.decode(bytes(PING))).isEqualTo(ping);
-        assertThat(HEX.formatHex(Frames.greeting(Engine.JGROUPS_RAFT, 7))).isEqualTo("52514a020000000000000007");
+        assertThat(HEX.formatHex(Frames.greeting(Transport.JGROUPS, 7))).isEqualTo("52514a020000000000000007");
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -137,7 +137,7 @@ class HostilePeerTest {
                 int to = 1 + random.nextInt(3);
                 try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), replicas.port(to))) {
                     OutputStream out = socket.getOutputStream();
-                    out.write(Frames.greeting(Engine.BUILT_IN, random.nextLong()));
+                    out.write(Frames.greeting(Transport.DIRECT, random.nextLong()));
                     for (int i = 0; i < 100; i++, sent++) {
                         UUID from = randomIncarnation();
                         UUID target = members.get(to - 1);

@@ -10,7 +10,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -61,7 +61,10 @@ class NearlyFullDiskTest {
                 new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(body, -1, -1))),
                 new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.TargetedSend("q", body))));
         try (Replica replica = Replica.start(
-                options, new EngineChoice(TestEngine.SELECTED, null), Timing.DEFAULT, HeapBudget.ofThisProcess())) {
+                options,
+                new TransportChoice(TestTransport.SELECTED, null),
+                Timing.DEFAULT,
+                HeapBudget.ofThisProcess())) {
             assertThat(replica.submit(new Command.Purge("q"), System.nanoTime() + DEADLINE))
                     .succeedsWithin(Duration.ofSeconds(20));
             await().until(() -> replica.formatLevel() == CommandCodec.LEVEL);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerCodec;
@@ -91,7 +91,7 @@ class PeerPortTest {
         for (int i = 0; i < 3 * PeerPort.MAX_INBOUND; i++) {
             Socket socket = dial(cluster, member);
             greeted.add(socket);
-            socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 1));
+            socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 1));
         }
     }
 
@@ -224,7 +224,7 @@ class PeerPortTest {
     void linksToNonMembersAreBounded() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 1);
                 Socket socket = dial(cluster, 1)) {
-            socket.getOutputStream().write(Frames.greeting(Engine.BUILT_IN, 1));
+            socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 1));
             for (int port : FreePorts.of(4 * PeerConnections.MAX_LINKS)) {
                 UUID nonMember = new UUID(2, port);
                 socket.getOutputStream()
@@ -244,8 +244,8 @@ class PeerPortTest {
     }
 
     private static byte[] withGreeting(byte[] bytes) {
-        return ByteBuffer.allocate(Frames.greeting(Engine.BUILT_IN, 1).length + bytes.length)
-                .put(Frames.greeting(Engine.BUILT_IN, 1))
+        return ByteBuffer.allocate(Frames.greeting(Transport.DIRECT, 1).length + bytes.length)
+                .put(Frames.greeting(Transport.DIRECT, 1))
                 .put(bytes)
                 .array();
     }

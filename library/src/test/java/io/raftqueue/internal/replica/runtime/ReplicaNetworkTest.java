@@ -2,8 +2,8 @@ package io.raftqueue.internal.replica.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Engine;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -36,8 +36,8 @@ class ReplicaNetworkTest implements BatchProcessor {
     /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test
     void leaderIsNotLostWhileGreetedConnectionRemains() {
-        var network =
-                new ReplicaNetwork(raft, Engine.BUILT_IN, PeerEndpoint.of(new HostPort("localhost", 3001), null, null));
+        var network = new ReplicaNetwork(
+                raft, Transport.DIRECT, PeerEndpoint.of(new HostPort("localhost", 3001), null, null));
         var plain = new HostPort("app1", 40_001);
         var secure = new HostPort("app1", 40_002);
         network.deliverTo(core.inbox());

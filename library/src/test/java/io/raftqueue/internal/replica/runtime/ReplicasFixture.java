@@ -6,7 +6,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -72,7 +72,7 @@ public final class ReplicasFixture extends ClusterFixture {
                         true,
                         false,
                         listeners),
-                new EngineChoice(TestEngine.SELECTED, null),
+                new TransportChoice(TestTransport.SELECTED, null),
                 timing,
                 HeapBudget.ofThisProcess());
     }

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups.stack;
+package io.raftqueue.internal.jgroups;
 
 import java.util.Map;
 import java.util.Set;

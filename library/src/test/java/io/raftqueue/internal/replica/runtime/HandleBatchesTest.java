@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever epoch and serial a {@code setAsync} batch has, its messages are stored and the node keeps running. */
 @Timeout(60)
-class EngineBatchesTest {
+class HandleBatchesTest {
     private RaftNode node;
     private RaftQueue<String> queue;
     private RaftHandle handle;
@@ -152,11 +152,11 @@ class EngineBatchesTest {
         CompletableFuture<Result> rejected = CompletableFuture.failedFuture(new NoLeaderException("not applied"));
         CompletableFuture<Result> unknown = CompletableFuture.failedFuture(new OutcomeUnknownException("perhaps"));
 
-        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, rejected))::join)
+        assertThatThrownBy(HandleBatch.combineResults(List.of(rejected, rejected))::join)
                 .hasCauseInstanceOf(NoLeaderException.class);
-        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, applied))::join)
+        assertThatThrownBy(HandleBatch.combineResults(List.of(rejected, applied))::join)
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
-        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, unknown, rejected))::join)
+        assertThatThrownBy(HandleBatch.combineResults(List.of(rejected, unknown, rejected))::join)
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 }

@@ -21,11 +21,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The flags of the jgroups-raft engine, and its stacks under real faults. */
+/** The flags of the transports, and JGroups stacks under real faults. */
 @Tag("slow")
-class EngineIT {
+class TransportIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final String ENGINE = " -engine=jgroups-raft";
+    private static final String SHIPPED = " -transport=jgroups";
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -44,13 +44,13 @@ class EngineIT {
         // The frozen member stays in the view, so the sends cannot have waited for its exclusion.
         String xml = Stacks.tcp(IntStream.range(0, 3).map(node -> port(cluster.raftAddress(node))))
                 .replace("timeout=\"8000\"", "timeout=\"600000\"");
-        String flag = stockTcp ? " -jgroups-stack=" + Files.writeString(files.resolve("tcp.xml"), xml) : ENGINE;
+        String flag = stockTcp ? " -jgroups-stack=" + Files.writeString(files.resolve("tcp.xml"), xml) : SHIPPED;
         for (int node = 0; node < 3; node++) {
             cluster.start(node, cluster.commandLine(node) + flag);
         }
         int leader = cluster.awaitFormed().leader();
         int follower = (leader + 1) % 3;
-        assertThat(cluster.node(leader).stat("engine")).isEqualTo("jgroups-raft");
+        assertThat(cluster.node(leader).stat("transport")).isEqualTo("jgroups");
         if (Files.exists(Path.of("/proc/net/tcp"))) {
             assertThat(boundAddresses(cluster.node(leader)))
                     .containsExactlyInAnyOrder(
@@ -114,15 +114,15 @@ class EngineIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"built-in,jgroups-raft", "jgroups-raft,built-in"})
-    void joinerOfTheOtherEngineExitsWithTheRemedy(String right, String wrong) throws Exception {
+    @CsvSource({"direct,jgroups", "jgroups,direct"})
+    void joinerOfTheOtherTransportExitsWithTheRemedy(String right, String wrong) throws Exception {
         var cluster = new ThreeNodeCluster(processes);
-        NodeProcess first = cluster.start(0, cluster.commandLine(0) + " -engine=" + right);
-        NodeProcess joiner = cluster.start(1, cluster.commandLine(1) + " -engine=" + wrong);
+        NodeProcess first = cluster.start(0, cluster.commandLine(0) + " -transport=" + right);
+        NodeProcess joiner = cluster.start(1, cluster.commandLine(1) + " -transport=" + wrong);
         assertThat(joiner.awaitExit(TIMEOUT)).isEqualTo(1);
-        assertThat(joiner.err()).anyMatch(line -> line.endsWith("start this node with -engine=" + right));
+        assertThat(joiner.err()).anyMatch(line -> line.endsWith("start this node with -transport=" + right));
 
-        cluster.start(1, cluster.commandLine(1) + " -engine=" + right);
+        cluster.start(1, cluster.commandLine(1) + " -transport=" + right);
         await().atMost(TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
     }
 }

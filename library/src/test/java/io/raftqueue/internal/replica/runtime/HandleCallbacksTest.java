@@ -17,7 +17,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ReplicatedNode;
-import io.raftqueue.internal.node.TestEngine;
+import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * blocked.
  */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class EngineCallbacksTest {
+class HandleCallbacksTest {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private final ConditionFactory fastAwait = await().pollInterval(Duration.ofMillis(5));
@@ -77,7 +77,7 @@ class EngineCallbacksTest {
                 Clock.SYSTEM,
                 nodeOptions -> replica = new RunningReplica(
                         nodeOptions,
-                        new EngineChoice(TestEngine.SELECTED, null),
+                        new TransportChoice(TestTransport.SELECTED, null),
                         Timing.DEFAULT,
                         HeapBudget.ofThisProcess()));
         node.awaitReady(DEFAULT_TIMEOUT);

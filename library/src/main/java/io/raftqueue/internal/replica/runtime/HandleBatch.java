@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The commands of one {@code RaftHandle.setAsync}. Each is a call in the node's own session, and they share one
  * response.
  */
-final class EngineBatch {
-    private EngineBatch() {}
+final class HandleBatch {
+    private HandleBatch() {}
 
     /**
      * Returns the exception that rejects the whole batch, or null if a caller of the queue API could have submitted

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the node as seen through jgroups-raft's {@code RaftHandle}. */
-class EngineHandleTest {
+class RaftHandleTest {
     @TempDir
     Path directory;
 

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups;
+package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.EncodedState;
@@ -8,11 +8,11 @@ import java.util.function.LongSupplier;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
-/** The log for {@code RaftHandle.log()}. Thread-safe, and read-only: the engine would not notice a change made here. */
-public final class EngineLog extends StorageLog {
+/** The log for {@code RaftHandle.log()}. Thread-safe, and read-only: {@code RAFT} would not notice a change made here. */
+final class ReadOnlyLog extends StorageLog {
     private final SegmentedLog log;
 
-    public EngineLog(SegmentedLog log, LongSupplier commitIndex) {
+    ReadOnlyLog(SegmentedLog log, LongSupplier commitIndex) {
         super(log, commitIndex);
         this.log = log;
     }

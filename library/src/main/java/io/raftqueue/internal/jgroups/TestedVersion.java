@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups.stack;
+package io.raftqueue.internal.jgroups;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -6,7 +6,7 @@ import java.util.Properties;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses other releases of jgroups-raft: the engine's subclasses depend on the internals of one. */
+/** Refuses other releases of jgroups-raft: the hardened subclasses depend on the internals of one. */
 public final class TestedVersion {
     private static final String TESTED = "1.1.4.Final";
     static final String METADATA = "META-INF/maven/org.jgroups/jgroups-raft/pom.properties";
@@ -26,7 +26,7 @@ public final class TestedVersion {
     static void check(ClassLoader loader) throws IOException {
         String found = version(loader);
         if (!TESTED.equals(found)) {
-            throw new IllegalStateException("the jgroups-raft engine is tested only with jgroups-raft " + TESTED
+            throw new IllegalStateException("RaftQueue nodes are tested only with jgroups-raft " + TESTED
                     + ", and the class path has " + (found == null ? "an unknown version, without " + METADATA : found)
                     + ": depend on org.jgroups:jgroups-raft:" + TESTED);
         }

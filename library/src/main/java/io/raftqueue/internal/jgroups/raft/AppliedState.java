@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups;
+package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.log.EncodedState;
 import java.io.DataInput;
@@ -8,7 +8,7 @@ import java.io.UncheckedIOException;
 import org.jgroups.raft.StateMachine;
 
 /** The state for {@code RaftHandle.stateMachine()}. Read-only: a change here would reach no other node. */
-public record AppliedState(RaftChannel.Node node) implements StateMachine {
+record AppliedState(HostNode node) implements StateMachine {
     @Override
     public byte[] apply(byte[] data, int offset, int length, boolean serializeResponse) {
         throw new UnsupportedOperationException("a command is applied once it is committed: use RaftHandle.setAsync");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The methods that {@code handle.raft()} inherits from jgroups-raft are harmless and report accurate values. */
 @Timeout(60)
-class EngineProtocolTest {
+class HandleProtocolTest {
     private static final String ID = "protocol";
 
     private final String address = ReplicasFixture.freeAddresses(1).get(0);
@@ -56,10 +56,10 @@ class EngineProtocolTest {
     }
 
     @Test
-    void secondStartCreatesNoRaftThread() {
+    void secondStartCreatesNoRaftThread() throws Exception {
         long before = raftThreads();
 
-        assertThatThrownBy(handle.raft()::start).hasMessageContaining("starts once");
+        handle.raft().start();
 
         assertThat(raftThreads()).isEqualTo(before);
     }

@@ -1,20 +1,20 @@
 package io.raftqueue.internal.membership;
 
-import io.raftqueue.Engine;
 import io.raftqueue.MembershipException;
+import io.raftqueue.Transport;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out that a node without data was started with another engine than its cluster. Owned by the Raft thread. */
-final class EngineConflicts {
+/** Finds out that a node without data was started with another transport than its cluster. Owned by the Raft thread. */
+final class TransportConflicts {
     private final LocalNode self;
     private final PeerNetwork network;
     private final ClusterIdentity cluster;
     private final Discovery discovery;
 
-    EngineConflicts(LocalNode self, PeerNetwork network, ClusterIdentity cluster, Discovery discovery) {
+    TransportConflicts(LocalNode self, PeerNetwork network, ClusterIdentity cluster, Discovery discovery) {
         this.self = self;
         this.network = network;
         this.cluster = cluster;
@@ -33,7 +33,7 @@ final class EngineConflicts {
         if (cluster.id() == null) {
             Collection<String> contacted = discovery.contactAddresses();
             List<String> foreign =
-                    contacted.stream().filter(network::runsOtherEngine).toList();
+                    contacted.stream().filter(network::usesOtherTransport).toList();
             // A minority of a static membership is itself mistaken, and must not stop the others.
             if (2 * foreign.size() > contacted.size()) {
                 return conflict("the cluster at " + String.join(", ", foreign), "");
@@ -43,14 +43,14 @@ final class EngineConflicts {
     }
 
     private MembershipException conflict(String otherCluster, String furtherRemedy) {
-        Engine other = network.engine() == Engine.BUILT_IN ? Engine.JGROUPS_RAFT : Engine.BUILT_IN;
+        Transport other = network.transport() == Transport.DIRECT ? Transport.JGROUPS : Transport.DIRECT;
         return new MembershipException(
                 MembershipException.Reason.CONFLICT,
-                self.name() + " runs the " + network.engine() + " engine, but " + otherCluster + " runs " + other + ": "
-                        + remedy(other) + furtherRemedy);
+                self.name() + " uses the " + network.transport() + " transport, but " + otherCluster + " uses " + other
+                        + ": " + remedy(other) + furtherRemedy);
     }
 
-    static String remedy(Engine wanted) {
-        return "start it with -engine=" + wanted + " or engine(Engine." + wanted.name() + ")";
+    static String remedy(Transport wanted) {
+        return "start it with -transport=" + wanted + " or transport(Transport." + wanted.name() + ")";
     }
 }

@@ -9,16 +9,64 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** RaftQueue's own implementation of the rules in figure 2 of the paper. */
+/**
+ * The default engine of releases up to 0.4.0: RaftQueue's own implementation of figure 2 of the paper. It stands for
+ * their nodes in mixed clusters, and is a reference for the scenarios. Do not change its behavior.
+ */
 final class BuiltInEngine implements RaftEngine {
 
+    /**
+     * The rules that a {@link Mutant} can disable only here. They show that the simulations detect such violations;
+     * {@code HardeningMutantsTest} removes their counterparts from the protocols of jgroups-raft.
+     */
+    static class Rules extends RaftRules {
+        /** A follower truncates its log at the first entry whose term differs (paper, figure 2, AppendEntries 3). */
+        boolean comparesEveryTerm() {
+            return true;
+        }
+
+        /** The leader's copy of an entry counts only once it is durable (thesis 10.2.1). */
+        boolean selfCountsOnlyWhenDurable() {
+            return true;
+        }
+
+        /** Only entries of the current term are committed by counting replicas (paper, 5.4.2). */
+        boolean commitsOnlyCurrentTerm() {
+            return true;
+        }
+
+        /** One vote per term (paper, 5.2). */
+        boolean votesOnce() {
+            return true;
+        }
+
+        /** Votes of another term do not count. */
+        boolean dropsVotesOfOtherTerms() {
+            return true;
+        }
+    }
+
     private final Server server;
+    private final Rules rules;
     private final Set<UUID> votes = new LinkedHashSet<>();
 
     BuiltInEngine(Server server) {
         this.server = server;
+        this.rules = server.rules instanceof Rules own ? own : new Rules();
+    }
+
+    @Override
+    public void onLogLoaded() {}
+
+    @Override
+    public void onClusterChanged() {}
+
+    @Override
+    public void apply(Entry entry, Consumer<Entry> stateMachine) {
+        stateMachine.accept(entry);
     }
 
     @Override
@@ -39,7 +87,7 @@ final class BuiltInEngine implements RaftEngine {
     public boolean onVoteRequest(UUID from, VoteRequest r) {
         boolean canVote = r.term() > server.term()
                 || (r.term() == server.term()
-                        && (!server.rules.votesOnce()
+                        && (!rules.votesOnce()
                                 || server.storage.votedFor() == null
                                 || from.equals(server.storage.votedFor())));
         boolean grant = canVote && server.election.isUpToDate(r.lastIndex(), r.lastTerm());
@@ -56,7 +104,7 @@ final class BuiltInEngine implements RaftEngine {
     public void onVote(UUID from, RaftMessage response) {
         if (response instanceof VoteResponse r
                 && r.granted()
-                && (r.term() == server.term() || !server.rules.dropsVotesOfOtherTerms())) {
+                && (r.term() == server.term() || !rules.dropsVotesOfOtherTerms())) {
             winsWith(from);
         }
     }
@@ -105,7 +153,7 @@ final class BuiltInEngine implements RaftEngine {
             Entry e = entries.get(existing);
             boolean same = e.index() <= server.commitIndex
                     || (e.index() <= last && storage.termAt(e.index()) == e.term())
-                    || (e.index() <= last && existing > 0 && !server.rules.comparesEveryTerm());
+                    || (e.index() <= last && existing > 0 && !rules.comparesEveryTerm());
             if (!same) {
                 break;
             }
@@ -150,9 +198,9 @@ final class BuiltInEngine implements RaftEngine {
     public void commitReplicated() {
         Leadership leadership = Objects.requireNonNull(server.leadership);
         long index = leadership.quorumIndex(
-                server.rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
+                rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
         if (index > server.commitIndex
-                && (server.storage.termAt(index) == leadership.term || !server.rules.commitsOnlyCurrentTerm())) {
+                && (server.storage.termAt(index) == leadership.term || !rules.commitsOnlyCurrentTerm())) {
             server.commitTo(index);
         }
     }

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups;
+package io.raftqueue.internal.jgroups.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import org.jgroups.Address;
-import org.jgroups.Event;
 import org.jgroups.protocols.raft.Log;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.Role;
@@ -17,7 +16,7 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code RAFT} protocol as applications see it through a {@code RaftHandle} or JMX, on either engine: role listeners,
+ * The {@code RAFT} protocol as applications see it through a {@code RaftHandle} or JMX: role listeners,
  * appends through the node's session, and the refusal of operations that would bypass the node. Thread-safe.
  */
 public abstract class NodeRaft extends RAFT {
@@ -26,7 +25,7 @@ public abstract class NodeRaft extends RAFT {
     private final List<RoleChange> listeners = new CopyOnWriteArrayList<>();
 
     /** Runs application code, which would stall the node if it blocked on the Raft thread. */
-    volatile Executor callbacks = Runnable::run;
+    private volatile Executor callbacks = Runnable::run;
 
     /** Chains the notifications, so that role changes are delivered in order. */
     @GuardedBy("this")
@@ -36,14 +35,14 @@ public abstract class NodeRaft extends RAFT {
     @GuardedBy("this")
     private io.raftqueue.Role last = io.raftqueue.Role.LEARNER;
 
-    protected NodeRaft(String name) {
+    NodeRaft(String name) {
         raft_id = name;
     }
 
-    protected abstract RaftChannel.Node node();
+    abstract HostNode node();
 
-    /** Whether the caller is the engine, which may change the term, the vote and the leader. */
-    protected abstract boolean isEngineThread();
+    /** Whether the caller is the Raft thread, which may change the term, the vote and the leader. */
+    abstract boolean isRaftThread();
 
     /** Sets the executor that runs listeners and completes futures. */
     public void setCallbacks(Executor executor) {
@@ -53,23 +52,12 @@ public abstract class NodeRaft extends RAFT {
     @Override
     public void init() {}
 
-    @Override
-    public @Nullable Object up(Event event) {
-        return up_prot.up(event);
-    }
-
-    @Override
-    public @Nullable Object down(Event event) {
-        return down_prot.down(event);
-    }
-
-    /** Sets the state machine. Unlike the original, this does not load its state: the node does that when it starts. */
+    /** Accepts only the node's own, which a {@code RaftHandle} sets when it is created. */
     @Override
     public RAFT stateMachine(StateMachine machine) {
-        if (state_machine != null) {
+        if (!state_machine.equals(machine)) {
             throw new UnsupportedOperationException("a node has its own state machine: its queues");
         }
-        state_machine = machine;
         return this;
     }
 
@@ -110,7 +98,7 @@ public abstract class NodeRaft extends RAFT {
     }
 
     /** The role for jgroups-raft, which has none for candidates and closed nodes: both are shown as followers. */
-    static Role role(io.raftqueue.Role role) {
+    private static Role role(io.raftqueue.Role role) {
         return switch (role) {
             case LEADER -> Role.Leader;
             case LEARNER -> Role.Learner;
@@ -150,7 +138,7 @@ public abstract class NodeRaft extends RAFT {
     @Override
     public void enableLogCache() {}
 
-    /** See {@link RaftChannel.Node#append}. */
+    /** See {@link HostNode#append}. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
         var response = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
@@ -173,7 +161,7 @@ public abstract class NodeRaft extends RAFT {
     /** Not supported: in jgroups-raft, a read can commit entries that no majority has. */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, Options options) {
-        throw new UnsupportedOperationException("read through RaftQueue: its depth() and browse() are linearizable");
+        throw new UnsupportedOperationException("read through RaftQueue: its size() and browse(n) are linearizable");
     }
 
     /** Not supported: a name identifies neither a server's address nor its disk. */
@@ -218,37 +206,37 @@ public abstract class NodeRaft extends RAFT {
 
     @Override
     public int currentTerm(long term) {
-        requireEngine();
+        requireRaftThread();
         return super.currentTerm(term);
     }
 
     @Override
     public long createNewTerm() {
-        requireEngine();
+        requireRaftThread();
         return super.createNewTerm();
     }
 
     @Override
     public RAFT votedFor(Address member) {
-        requireEngine();
+        requireRaftThread();
         return super.votedFor(member);
     }
 
     @Override
     public RAFT leader(@Nullable Address leader) {
-        requireEngine();
+        requireRaftThread();
         return super.leader(leader);
     }
 
     @Override
     public RAFT setLeaderAndTerm(@Nullable Address leader, long term) {
-        requireEngine();
+        requireRaftThread();
         return super.setLeaderAndTerm(leader, term);
     }
 
     @Override
     public int trySetLeaderAndTerm(@Nullable Address leader, long term) {
-        requireEngine();
+        requireRaftThread();
         return super.trySetLeaderAndTerm(leader, term);
     }
 
@@ -256,8 +244,8 @@ public abstract class NodeRaft extends RAFT {
         return new UnsupportedOperationException("members change by RaftNode.join and RaftNode.remove");
     }
 
-    protected void requireEngine() {
-        if (!isEngineThread()) {
+    void requireRaftThread() {
+        if (!isRaftThread()) {
             throw new UnsupportedOperationException("elections set term, vote and leader: use RaftNode.lead");
         }
     }

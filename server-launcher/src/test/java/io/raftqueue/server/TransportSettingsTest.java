@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.Engine;
+import io.raftqueue.Transport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,20 +16,32 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 @Tag("deterministic")
-class EngineSettingsTest {
-    private static EngineSettings parse(Map<String, String> environment, String... arguments) {
+class TransportSettingsTest {
+    private static TransportSettings parse(Map<String, String> environment, String... arguments) {
         var flags = new Flags();
         new CommandLine(flags).parseArgs(arguments);
-        return EngineSettings.of(flags, environment);
+        return TransportSettings.of(flags, environment);
     }
 
     @Test
-    void engineComesFromTheFlagOrTheEnvironment() {
+    void transportComesFromTheFlagOrTheEnvironment() {
+        Map<String, String> environment = Map.of("RAFTQUEUE_TRANSPORT", "JGroups");
+        assertThat(parse(Map.of()).transport()).isNull();
+        assertThat(parse(environment).transport()).isEqualTo(Transport.JGROUPS);
+        assertThat(parse(environment, "-transport=direct").transport()).isEqualTo(Transport.DIRECT);
+        assertThatThrownBy(() -> parse(Map.of(), "-transport=udp")).hasMessageContaining("use direct or jgroups");
+        assertThatThrownBy(() -> parse(Map.of(), "-transport=direct", "-jgroups-stack=a.xml"))
+                .hasMessageContaining("uses no JGroups stack");
+    }
+
+    @Test
+    void olderNameSelectsTheTransport() {
         Map<String, String> environment = Map.of("RAFTQUEUE_ENGINE", "JGROUPS_RAFT");
-        assertThat(parse(Map.of()).engine()).isNull();
-        assertThat(parse(environment).engine()).isEqualTo(Engine.JGROUPS_RAFT);
-        assertThat(parse(environment, "-engine=built-in").engine()).isEqualTo(Engine.BUILT_IN);
-        assertThatThrownBy(() -> parse(Map.of(), "-engine=paxos")).hasMessageContaining("use built-in or jgroups-raft");
+        assertThat(parse(environment).transport()).isEqualTo(Transport.JGROUPS);
+        assertThat(parse(environment, "-engine=built-in").transport()).isEqualTo(Transport.DIRECT);
+        assertThat(parse(environment, "-transport=jgroups").transport()).isEqualTo(Transport.JGROUPS);
+        assertThatThrownBy(() -> parse(environment, "-transport=direct"))
+                .hasMessageContaining("leave RAFTQUEUE_ENGINE out");
         assertThatThrownBy(() -> parse(Map.of(), "-engine=built-in", "-jgroups-stack=a.xml"))
                 .hasMessageContaining("uses no JGroups stack");
     }

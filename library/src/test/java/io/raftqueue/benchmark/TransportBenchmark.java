@@ -2,8 +2,8 @@ package io.raftqueue.benchmark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Engine;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.jgroups.stack.Stacks;
 import io.raftqueue.internal.node.ClusterFixture;
@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares the jgroups-raft engine with the built-in one, alternating between three-node clusters in this JVM. Messages
+ * Compares JGroups stacks with the direct transport, alternating between three-node clusters in this JVM. Messages
  * have 100 bytes, and fsync is on.
  */
 @Tag("benchmark")
-final class EngineBenchmark {
+final class TransportBenchmark {
 
     private static final byte[] PAYLOAD = new byte[100];
 
@@ -29,32 +29,32 @@ final class EngineBenchmark {
     Path directory;
 
     @Test
-    void sendsOnBothEngines() throws Exception {
-        try (var builtIn = cluster("built-in", Engine.BUILT_IN).startAll();
-                var shipped = cluster("shipped", Engine.JGROUPS_RAFT).startAll();
-                var stock = onStockTcp(cluster("stock", Engine.JGROUPS_RAFT)).startAll();
-                var distantBuiltIn =
-                        delayed(cluster("distant-built-in", Engine.BUILT_IN)).startAll();
-                var distant = delayed(cluster("distant", Engine.JGROUPS_RAFT)).startAll()) {
+    void sendsOnEachTransport() throws Exception {
+        try (var direct = cluster("direct", Transport.DIRECT).startAll();
+                var shipped = cluster("shipped", Transport.JGROUPS).startAll();
+                var stock = onStockTcp(cluster("stock", Transport.JGROUPS)).startAll();
+                var distantDirect =
+                        delayed(cluster("distant-direct", Transport.DIRECT)).startAll();
+                var distant = delayed(cluster("distant", Transport.JGROUPS)).startAll()) {
             InterleavedComparison.Round round = comparison -> {
                 for (int window : new int[] {1, 256}) {
                     int count = window == 1 ? 1_000 : 100_000;
-                    double baseline = rate(builtIn, window, count);
+                    double baseline = rate(direct, window, count);
                     comparison.addSample(window + " in flight, shipped stack", rate(shipped, window, count), baseline);
                     comparison.addSample(window + " in flight, stock TCP", rate(stock, window, count), baseline);
                 }
                 comparison.addSample(
                         "256 in flight, members 2 ms apart",
                         rate(distant, 256, 20_000),
-                        rate(distantBuiltIn, 256, 20_000));
+                        rate(distantDirect, 256, 20_000));
             };
             InterleavedComparison.warmUp(round);
-            InterleavedComparison.compareWith("built-in", round);
+            InterleavedComparison.compareWith("direct", round);
         }
     }
 
-    private ClusterFixture cluster(String name, Engine engine) {
-        return new ClusterFixture(directory.resolve(name), 3).on(engine).with((node, builder) -> builder.jmx(false));
+    private ClusterFixture cluster(String name, Transport transport) {
+        return new ClusterFixture(directory.resolve(name), 3).on(transport).with((node, builder) -> builder.jmx(false));
     }
 
     private static ClusterFixture delayed(ClusterFixture cluster) {

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.jgroups;
+package io.raftqueue.internal.jgroups.raft;
 
 import io.raftqueue.internal.consensus.RaftStorage;
 import java.nio.ByteBuffer;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * Adapts a node's log to the interface of jgroups-raft. (One class cannot implement both, because their
  * {@code votedFor()} return different types.) It refuses every change that a subclass does not implement.
  */
-public abstract class StorageLog implements Log {
+abstract class StorageLog implements Log {
 
     private final RaftStorage log;
     private final LongSupplier commitIndex;
 
-    protected StorageLog(RaftStorage log, LongSupplier commitIndex) {
+    StorageLog(RaftStorage log, LongSupplier commitIndex) {
         this.log = log;
         this.commitIndex = commitIndex;
     }

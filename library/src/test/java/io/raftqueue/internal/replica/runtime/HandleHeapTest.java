@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * counted.
  */
 @Timeout(60)
-class EngineHeapTest {
+class HandleHeapTest {
     private static final int BYTES = 500_000;
 
     @Test
