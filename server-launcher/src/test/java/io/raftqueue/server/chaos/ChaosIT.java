@@ -3,9 +3,11 @@ package io.raftqueue.server.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.server.Processes;
+import io.raftqueue.server.ReleasedJars;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -16,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs real processes, in network namespaces if run as root, under many kinds of faults, with HTTP and Java clients on
  * every node. The whole history must be valid for a FIFO queue. Runs for two minutes by default; use
- * {@code -Dchaos.minutes=60 -Dchaos.seed=7 -Dchaos.nodes=5 -Dit.test=ChaosIT} for a long run. Follow the progress in
+ * {@code -Dchaos.minutes=60 -Dchaos.seed=7 -Dchaos.nodes=5 -Dit.test=ChaosIT} for a long run, and
+ * {@code -Dchaos.from=COMMIT} for a rolling upgrade from that release meanwhile. Follow the progress in
  * {@code chaos.log}.
  */
 @Tag("gate")
@@ -28,7 +31,8 @@ class ChaosIT {
                 Long.getLong("chaos.seed", 1),
                 Integer.getInteger("chaos.nodes", 3),
                 kinds(System.getProperty("chaos.kinds", "")),
-                Boolean.getBoolean("chaos.tls"));
+                Boolean.getBoolean("chaos.tls"),
+                Optional.ofNullable(System.getProperty("chaos.from")).map(ReleasedJars::of));
         Path jar = Path.of(System.getProperty("queue.jar"));
         Path runs = Files.createDirectories(jar.resolveSibling("chaos"));
         Path directory =

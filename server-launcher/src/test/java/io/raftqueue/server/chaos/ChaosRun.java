@@ -40,8 +40,10 @@ final class ChaosRun {
      *     to be valid
      * @param kinds the kinds of faults that may be injected
      * @param tls whether members and clients use TLS, and clients a token
+     * @param release the jar of an earlier release, on which the members start. They are upgraded one by one during
+     *     the first two thirds of the run
      */
-    record Settings(double minutes, long seed, int nodes, Set<FaultKind> kinds, boolean tls) {
+    record Settings(double minutes, long seed, int nodes, Set<FaultKind> kinds, boolean tls, Optional<Path> release) {
         /** Whether this is a short run, in which faults are held only briefly. */
         boolean brief() {
             return minutes < 10;
@@ -91,12 +93,14 @@ final class ChaosRun {
             log.info(settings + ", " + lab.describe());
             List<FaultKind> kinds = supportedKinds(lab);
             operator = new Operator(directory, cluster, lab, random, log, settings);
+            cluster.members().forEach(slot -> slot.release(settings.release()));
             cluster.bootstrap(RECOVERY);
             try (var watch = new InvariantMonitor(cluster);
                     NodeProcess clients = startHttpClients(lab)) {
                 try {
                     injectFaults(
                             cluster,
+                            operator,
                             new FaultInjector(cluster, operator, lab, random, log, settings),
                             kinds,
                             random,
@@ -166,6 +170,7 @@ final class ChaosRun {
 
     private void injectFaults(
             Cluster cluster,
+            Operator operator,
             FaultInjector injector,
             List<FaultKind> kinds,
             Random random,
@@ -181,6 +186,8 @@ final class ChaosRun {
         while (System.nanoTime() - start < minNanos
                 || (!hasEnoughCoverage(watch) && System.nanoTime() - start < 3 * minNanos)) {
             injector.undo(false);
+            double upgraded = 1.5 * (System.nanoTime() - start) / minNanos;
+            operator.upgradeAllBut((int) Math.max(0, (settings.nodes() - 1) * (1 - upgraded) + 1));
             step = failures.isEmpty() || (!step && !steps.isEmpty());
             FaultKind kind = injector.resolve((step ? steps : failures).next());
             // Operator steps wait for a settled cluster, because putting a second directory at risk could lose the
@@ -203,6 +210,7 @@ final class ChaosRun {
             }
         }
         injector.undo(true);
+        operator.upgradeAllBut(0);
     }
 
     private boolean hasEnoughCoverage(InvariantMonitor watch) {

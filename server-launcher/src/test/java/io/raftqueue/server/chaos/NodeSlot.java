@@ -47,8 +47,9 @@ final class NodeSlot {
      * The member in this slot.
      *
      * @param startMode stays on its command line, as an operator would leave it
+     * @param release the jar of an earlier release, which it runs until it is upgraded, even if it is embedded then
      */
-    private record Member(String id, boolean embedded, StartMode startMode) {}
+    private record Member(String id, boolean embedded, StartMode startMode, Optional<Path> release) {}
 
     /**
      * @param rate the sends per second of the embedded clients, if this member has any
@@ -58,7 +59,7 @@ final class NodeSlot {
         this.run = run;
         this.lab = lab;
         this.number = number;
-        this.member = new Member("node" + (number + 1), embedded, StartMode.WAITING);
+        this.member = new Member("node" + (number + 1), embedded, StartMode.WAITING, Optional.empty());
         this.rate = rate;
         this.secrets = secrets;
         this.log = log;
@@ -79,12 +80,13 @@ final class NodeSlot {
     /** Assigns a new id, so that the next start is a different member. */
     void rename() {
         renamed++;
-        member = new Member("node" + (number + 1) + "-" + renamed, member.embedded(), member.startMode());
+        member = new Member(
+                "node" + (number + 1) + "-" + renamed, member.embedded(), member.startMode(), member.release());
     }
 
     /** Makes this slot run the jar with the id and start mode of the other slot's member. */
     void copyIdentityOf(NodeSlot other) {
-        member = new Member(other.id(), false, other.startMode());
+        member = new Member(other.id(), false, other.startMode(), Optional.empty());
     }
 
     StartMode startMode() {
@@ -93,7 +95,16 @@ final class NodeSlot {
 
     /** Changes the start mode on the command line. */
     void startMode(StartMode startMode) {
-        member = new Member(member.id(), member.embedded(), startMode);
+        member = new Member(member.id(), member.embedded(), startMode, member.release());
+    }
+
+    /** Sets the earlier release that the next start runs; empty for this build. */
+    void release(Optional<Path> jar) {
+        member = new Member(member.id(), member.embedded(), member.startMode(), jar);
+    }
+
+    boolean runsEarlierRelease() {
+        return member.release().isPresent();
     }
 
     /** Moves each member, with its directory, to the next slot in the list. All must be stopped. */
@@ -139,7 +150,7 @@ final class NodeSlot {
             flags = flags.replace(" -insecure", "") + secrets.get().flags(id(), lab);
         }
         Launch launch = Launch.in(lab, number).with(environment());
-        if (member.embedded()) {
+        if (isEmbedded()) {
             launch = launch.running(EmbeddedMember.class);
             long first = 1_000_000_000_000L * (number + 1) + 1_000_000_000L * starts;
             flags += " %s -history=%s -stop=%s -first=%d -rate=%d"
@@ -150,6 +161,7 @@ final class NodeSlot {
                             first,
                             rate);
         } else {
+            launch = member.release().map(launch::running).orElse(launch);
             flags += " " + startMode().flag();
         }
         process = NodeProcess.start(run, flags, launch);
@@ -164,7 +176,7 @@ final class NodeSlot {
     }
 
     boolean isEmbedded() {
-        return member.embedded();
+        return member.embedded() && !runsEarlierRelease();
     }
 
     boolean isRunning() {
@@ -248,7 +260,7 @@ final class NodeSlot {
 
     /** Whether the member reports its removal and may be stopped: the jar in its log, an embedded member in /readyz. */
     boolean reportsRemoved() {
-        return member.embedded()
+        return isEmbedded()
                 ? readiness().body().contains(" removed from cluster")
                         && !readiness().body().contains("being removed")
                 : process().out().stream().anyMatch(line -> line.contains(id() + " was removed from cluster"));
@@ -270,6 +282,6 @@ final class NodeSlot {
 
     @Override
     public String toString() {
-        return id() + (member.embedded() ? " (embedded)" : "");
+        return id() + (isEmbedded() ? " (embedded)" : runsEarlierRelease() ? " (not upgraded)" : "");
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 
 /** Performs the manual's procedures exactly, like an operator who relies on {@code /readyz} alone. */
@@ -121,6 +122,28 @@ final class Operator {
         rollingRestarts.add(new RestartInterval(start, System.nanoTime()));
     }
 
+    /** Upgrades members, one at a time, until at most this many run the earlier release. */
+    void upgradeAllBut(int remaining) throws IOException, InterruptedException {
+        List<NodeSlot> earlier =
+                cluster.shuffled().stream().filter(NodeSlot::runsEarlierRelease).toList();
+        for (NodeSlot slot : earlier.subList(Math.min(remaining, earlier.size()), earlier.size())) {
+            cluster.awaitSettled(READY_TIMEOUT);
+            log.info("upgrade of " + slot);
+            long start = System.nanoTime();
+            stop(slot);
+            slot.release(Optional.empty());
+            startAndAwait(slot);
+            rollingRestarts.add(new RestartInterval(start, System.nanoTime()));
+        }
+    }
+
+    /** Without another member of its release, the cluster may write a format that the release cannot read. */
+    private void upgradeIfLast(NodeSlot joiner) {
+        if (cluster.members().stream().noneMatch(other -> !other.equals(joiner) && other.runsEarlierRelease())) {
+            joiner.release(Optional.empty());
+        }
+    }
+
     private void loseDirectory(NodeSlot slot) throws IOException, InterruptedException {
         log.info("  " + slot + " loses its directory");
         slot.kill();
@@ -174,6 +197,7 @@ final class Operator {
     private void add(NodeSlot slot) throws IOException, InterruptedException {
         changeMethod = changeMethod.next();
         slot.rename();
+        upgradeIfLast(slot);
         log.info("  " + slot + " is new, added through " + changeMethod);
         slot.startMode(changeMethod == ChangeMethod.PADDR ? StartMode.through(cluster.any()) : StartMode.WAITING);
         slot.start();
@@ -243,6 +267,7 @@ final class Operator {
     private void removeAndRejoin(NodeSlot slot) throws IOException, InterruptedException {
         remove(slot);
         stop(slot);
+        upgradeIfLast(slot);
         settings.hold(random, 2);
         slot.startMode(StartMode.through(cluster.otherThan(slot)));
         slot.start();
