@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,8 +22,10 @@ import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.election.VoteRequest;
 import org.jgroups.protocols.raft.election.VoteResponse;
 import org.jgroups.raft.util.CommitTable;
+import org.jgroups.raft.util.RequestTable;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.MessageBatch;
+import org.jgroups.util.Util;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -180,5 +183,39 @@ class JGroupsProtocolsTest {
         }
         assertThat(raft.currentTerm()).isEqualTo(term);
         assertThat(raft.isLeader()).isTrue();
+    }
+
+    /** A missing buffer stands for an OutOfMemoryError while the table grows: {@code RAFT} logs both, and goes on. */
+    @Test
+    void soleVoterStopsOrCommitsAfterItsRequestTableFailed() throws Exception {
+        SimulatedCluster alone = SimulatedCluster.of(1);
+        SimulatedServer leader = alone.server(0);
+        alone.run(1_000);
+        Field table = RAFT.class.getDeclaredField("request_table");
+        Field buffer = RequestTable.class.getDeclaredField("requests");
+        table.setAccessible(true);
+        buffer.setAccessible(true);
+        Object requests = table.get(raft(leader));
+        Object intact = buffer.get(requests);
+        raft(leader).setDownProtocol(new Protocol() {
+            @Override
+            public Object down(Message multicast) { // follows the swallowed failure
+                Util.setField(buffer, requests, intact);
+                raft(leader).setDownProtocol(election(leader));
+                return null;
+            }
+        });
+        buffer.set(requests, null);
+
+        try {
+            alone.propose(leader);
+        } catch (RuntimeException stopsTheNode) {
+            return;
+        }
+        long next = alone.propose(leader);
+        alone.run(60_000);
+
+        assertThat(leader.leads()).isTrue();
+        assertThat(leader.consensus.commitIndex()).isEqualTo(next);
     }
 }
