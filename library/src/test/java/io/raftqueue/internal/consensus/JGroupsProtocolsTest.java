@@ -29,6 +29,7 @@ import org.jgroups.util.Util;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The hardened protocols of jgroups-raft in a simulated cluster, as their stack and other threads see them. */
@@ -217,5 +218,24 @@ class JGroupsProtocolsTest {
 
         assertThat(leader.leads()).isTrue();
         assertThat(leader.consensus.commitIndex()).isEqualTo(next);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RELEASED", "DIRECT"})
+    void refusedCandidateDoesNotUseUpTheVote(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine.rules());
+        SimulatedServer voter = c.server(0);
+        SimulatedServer current = c.server(1);
+        SimulatedServer lagging = c.server(2);
+        c.elect(current);
+        c.isolate(lagging);
+        long x = c.propose(current);
+        c.settle();
+        long term = voter.consensus.term();
+
+        voter.receive(envelope(voter, lagging.incarnation, new RaftMessage.VoteRequest(term + 1, x - 1, term, true)));
+        voter.receive(envelope(voter, current.incarnation, new RaftMessage.VoteRequest(term + 1, x, term, false)));
+
+        assertThat(voter.storage.votedFor()).isEqualTo(current.incarnation);
     }
 }
