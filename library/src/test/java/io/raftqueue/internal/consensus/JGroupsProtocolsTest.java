@@ -8,6 +8,7 @@ import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
@@ -237,5 +238,21 @@ class JGroupsProtocolsTest {
         voter.receive(envelope(voter, current.incarnation, new RaftMessage.VoteRequest(term + 1, x, term, false)));
 
         assertThat(voter.storage.votedFor()).isEqualTo(current.incarnation);
+    }
+
+    /** For jgroups-raft, term 0 means "step down", where any other old term is dropped. */
+    @ParameterizedTest
+    @EnumSource
+    void leaderIgnoresAVoteRequestOfTermZero(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine.rules());
+        SimulatedServer leader = c.server(0);
+        c.elect(leader);
+        var request = new RaftMessage.VoteRequest(0, 0, -1, false);
+
+        leader.receive(envelope(leader, new UUID(9, 9), request));
+        long x = c.propose(leader);
+        c.settle();
+
+        assertThat(leader.consensus.commitIndex()).isEqualTo(x);
     }
 }
