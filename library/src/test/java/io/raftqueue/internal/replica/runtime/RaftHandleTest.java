@@ -147,4 +147,18 @@ class RaftHandleTest {
                     .hasMessageContaining("RaftHandle.setAsync");
         }
     }
+
+    @Test
+    void listenerOfADeposedLeaderSeesThatItNoLongerLeads() {
+        try (var cluster = new ReplicasFixture(directory, 2)) {
+            RaftHandle handle = handle(cluster, cluster.awaitLeader());
+            Queue<String> seen = new ConcurrentLinkedQueue<>();
+            handle.addRoleListener(role -> seen.add(role + " " + handle.isLeader()));
+
+            cluster.stop(cluster.follower());
+
+            await().until(() -> !seen.isEmpty());
+            assertThat(seen).first().isEqualTo("Follower false");
+        }
+    }
 }
