@@ -542,7 +542,7 @@ class ArchitectureTest {
                 .or()
                 .haveNameMatching(
                         ".*\\.worker\\.(WorkerMachine|Invocation|InvocationBuffer|Suspects|Prefetch|Settlements|Duplicates|Deadline"
-                                + "|RequestSizing)(\\$.*)?")
+                                + "|RequestSizing|LeaseRequests|LeaseExtensions|HandlerTasks|AckPacing)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.time\\.(Clock|InstantSource)"

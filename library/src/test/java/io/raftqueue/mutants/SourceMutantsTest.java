@@ -88,7 +88,7 @@ class SourceMutantsTest {
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_ARE_NOT_EXTENDED(
                 "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
-                change("node/worker/WorkerMachine", "held.addAll(invocationOf(task).messages);", "held.size();")),
+                change("node/worker/WorkerMachine", "held.addAll(task.invocation().messages);", "held.size();")),
         STARTING_NODE_REJECTS_VALID_RECEIPTS(
                 "node.LeasesTest#restartedMemberAcceptsExistingReceipts",
                 change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),

@@ -7,7 +7,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link WorkerMachine} that holds back redeliveries of messages whose handler is overdue. Otherwise one
@@ -41,11 +40,29 @@ final class Duplicates<M extends HeldMessage> {
         return true;
     }
 
-    /** Stops watching a message whose handler has returned, and returns its redelivery, if any. */
-    @Nullable
-    Invocation<M> unwatch(M message) {
-        overdue.remove(new Key(message));
-        return held.remove(new Key(message));
+    /**
+     * Stops watching an invocation whose handler has returned, and returns the deliveries to settle. If it succeeded, a
+     * redelivery is acked in place of the stale original. Otherwise the redelivery is handled next, or given up if it must
+     * keep its place in a run.
+     */
+    List<M> resolve(
+            Invocation<M> invocation, List<M> unsettled, boolean acked, List<M> givenUp, InvocationBuffer<M> buffer) {
+        List<M> current = new ArrayList<>(unsettled);
+        for (M message : invocation.messages) {
+            overdue.remove(new Key(message));
+            Invocation<M> duplicate = held.remove(new Key(message));
+            if (duplicate != null) {
+                int index = acked ? current.indexOf(message) : -1;
+                if (index >= 0) {
+                    current.set(index, duplicate.messages.get(0));
+                } else if (duplicate.messages.get(0).runEnd() != 0) {
+                    givenUp.addAll(duplicate.messages);
+                } else {
+                    buffer.addFirst(duplicate);
+                }
+            }
+        }
+        return current;
     }
 
     Collection<Invocation<M>> held() {

@@ -518,9 +518,7 @@ final class HandlingWorker<T> implements Worker {
             long now) {
         synchronized (lock) {
             // Only an interrupt that the application caused on its own thread is left to the application.
-            if (libraryThread
-                    || context.timedOut
-                    || Objects.requireNonNull(task.invocation).state == Invocation.State.ABANDONED) {
+            if (libraryThread || context.timedOut || task.invocation().state == Invocation.State.ABANDONED) {
                 boolean unused = Thread.interrupted();
             }
             context.closing = false;

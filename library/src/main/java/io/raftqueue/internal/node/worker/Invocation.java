@@ -1,7 +1,10 @@
 package io.raftqueue.internal.node.worker;
 
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,6 +98,25 @@ final class Invocation<M extends HeldMessage> {
             }
         }
         return false;
+    }
+
+    /**
+     * Returns the messages of a batch that may be acknowledged. Those behind one that the handler nacked or released go to
+     * {@code givenUp}, or their ack could arrive first.
+     */
+    List<M> withoutOvertaking(List<M> candidates, List<M> givenUp) {
+        Set<M> unsettled = new LinkedHashSet<>(candidates);
+        Set<Long> brokenRuns = new HashSet<>();
+        for (M message : messages) {
+            // To the handler, the messages without a group are one run, however many responses filled its batch.
+            long run = message.runEnd() == 0 || message.hasGroup() ? message.runEnd() : -1;
+            if (run != 0 && message.isReturned()) {
+                brokenRuns.add(run);
+            } else if (brokenRuns.contains(run) && unsettled.remove(message)) {
+                givenUp.add(message);
+            }
+        }
+        return List.copyOf(unsettled);
     }
 
     /** Names at least one message for the log. */

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
 import java.util.List;
-import java.util.function.IntSupplier;
 
 /**
  * The part of {@link WorkerMachine} that keeps a message that crashes its process from dead-lettering others. A crash
@@ -17,14 +16,18 @@ final class Suspects<M extends HeldMessage> {
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private final Quarantine quarantine;
+    private final InvocationBuffer<M> buffer;
+    private final HandlerTasks<M> tasks;
 
     /** The number of suspects that the worker may hold, according to the last response. */
     private int limit = UNLIMITED;
 
     private int maxDeliveries;
 
-    Suspects(Quarantine quarantine) {
+    Suspects(Quarantine quarantine, InvocationBuffer<M> buffer, HandlerTasks<M> tasks) {
         this.quarantine = quarantine;
+        this.buffer = buffer;
+        this.tasks = tasks;
     }
 
     boolean areLimited() {
@@ -39,16 +42,15 @@ final class Suspects<M extends HeldMessage> {
      * Sets the limit from a response, and returns how many of its first messages the worker may keep.
      *
      * @param capacity the number of messages that the worker's handlers can run at once
-     * @param held counts the suspects that the worker has already
      */
-    int admit(List<M> messages, int capacity, int deliveryLimit, IntSupplier held) {
+    int admit(List<M> messages, int capacity, int deliveryLimit, long now) {
         maxDeliveries = deliveryLimit;
         limit = UNLIMITED;
         int earlier = -1;
         int admitted = 0;
         for (int i = 0; i < messages.size(); i++) {
             if (messages.get(i).expirations() > 0) {
-                earlier = earlier < 0 ? held.getAsInt() : earlier;
+                earlier = earlier < 0 ? held(now) : earlier;
                 limit = Math.min(limit, limitFor(messages.get(i), capacity));
                 if (earlier + ++admitted > limit || (limit == 1 && !quarantine.tryEnter(this))) {
                     return i;
@@ -67,11 +69,23 @@ final class Suspects<M extends HeldMessage> {
         return repeats == 0 ? UNLIMITED : Math.max(1, capacity >> (2 * repeats));
     }
 
+    /** Counts the suspects that the worker holds. */
+    int held(long now) {
+        int count = 0;
+        for (Invocation<M> invocation : buffer) {
+            count += count(invocation, now);
+        }
+        for (Task<M> task : tasks.running()) {
+            count += count(task.invocation(), now);
+        }
+        return count;
+    }
+
     /**
      * Counts the suspects of an invocation. A slow handler must not idle the other slots, so its messages count for the length of
      * one lease, except for the last attempt of a repeated suspect.
      */
-    int count(Invocation<M> invocation, long now) {
+    private int count(Invocation<M> invocation, long now) {
         int count = 0;
         for (M message : invocation.messages) {
             boolean counts = switch (invocation.state) {

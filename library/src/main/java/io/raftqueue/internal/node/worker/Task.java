@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,5 +18,10 @@ final class Task<M extends HeldMessage> {
 
     Task(long createdAt) {
         this.createdAt = createdAt;
+    }
+
+    /** Returns the invocation of a task that runs a handler. */
+    Invocation<M> invocation() {
+        return Objects.requireNonNull(invocation, "the task runs no handler");
     }
 }

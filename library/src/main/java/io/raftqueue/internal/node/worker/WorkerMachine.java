@@ -5,11 +5,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,22 +20,31 @@ import org.jspecify.annotations.Nullable;
  *                      └───────── release ──────────────┘
  * </pre>
  *
+ * <p>Its {@linkplain State states}, and the events that change them:
+ *
+ * <pre>
+ *            pause, or idle
+ *   PAUSED ◄──────────────── ACTIVE ── leaseFailed, fatally ──► DISCONNECTED
+ *      │   ────────────────►    │                                    │
+ *      │        resume          │                                    │
+ *      └───────── stop ───────► ▼ ◄────────────── stop ──────────────┘
+ *                            DRAINING
+ *                               │ stopWaiting
+ *                               ▼
+ *                            CLOSING
+ *                               │ only abandoned handlers and settlements remain
+ *                               ▼
+ *                            DRAINED
+ *                               │ the last handler has returned, and the last request has been answered
+ *                               ▼
+ *                           TERMINATED
+ * </pre>
+ *
  * @param <M> the message type
  */
 final class WorkerMachine<M extends HeldMessage> {
-    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-    /** A longer delay after an authorization failure, which only an operator can fix. */
-    private static final long NOT_ALLOWED_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /** How long the requests of a worker that {@linkplain #pauseWhenIdle pauses when idle} wait while it is busy. */
     private static final long BUSY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    private static final int MAX_RESUBMISSIONS = 5;
-    private static final long RESUBMIT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     enum State {
         /** Leases messages and starts handlers. */
@@ -72,19 +77,10 @@ final class WorkerMachine<M extends HeldMessage> {
     private final Suspects<M> suspects;
     private final Duplicates<M> duplicates = new Duplicates<>();
     private final Settlements<M> settlements = new Settlements<>(this::emit);
-
-    private final List<LeaseRequest> requests = new ArrayList<>();
-
-    /** The tasks that wait for a thread, and those that run a handler. */
-    private final Set<Task<M>> queued = new LinkedHashSet<>();
-
-    private final Set<Task<M>> running = new LinkedHashSet<>();
-
-    /** The queued task that is being submitted. One at a time, so that quick handlers wake few threads. */
-    private @Nullable Task<M> submitting;
-
-    /** The number of consecutive tasks that the executor rejected. */
-    private int rejections;
+    private final HandlerTasks<M> tasks = new HandlerTasks<>();
+    private final LeaseExtensions<M> extensions = new LeaseExtensions<>(this::emit);
+    private final LeaseRequests<M> requests;
+    private final AckPacing acks;
 
     /** Whether handlers are held back until messages have been returned; see {@link #shed} and {@link #release}. */
     private boolean shedding;
@@ -94,25 +90,13 @@ final class WorkerMachine<M extends HeldMessage> {
     /** The last request that was made while the worker held nothing. If it gets no message, the worker is idle. */
     private @Nullable LeaseRequest idleCheck;
 
-    private int extensionsInFlight;
-    private long lastExtensionNanos;
-
-    private final Deadline leaseBackoff = new Deadline();
-    private final Deadline startBackoff = new Deadline();
-    private final Deadline renewalBackoff = new Deadline();
-    private final Deadline leaseCheck = new Deadline();
+    /** When to look for prefetched messages that have waited too long. */
     private final Deadline prefetchCheck = new Deadline();
-    private final Deadline cancellation = new Deadline();
-    private final Deadline ackHold = new Deadline();
-
-    /** Until then, acks and the next request wait for the handlers; see {@link RequestSizing#leasesBehindAcks}. */
-    private final Deadline leaseHold = new Deadline();
 
     /** The earliest {@link #tick} that was requested. */
     private final Deadline wake = new Deadline();
 
     WorkerMachine(WorkerOptions options, int batchSize, long fillNanos, Quarantine quarantine) {
-        this.suspects = new Suspects<>(quarantine);
         this.batchSize = batchSize;
         this.maxRunNanos = Calls.nanos(options.maxRun());
         this.reusesTasks = options.executor() == null; // a user's executor may have other work to interleave
@@ -120,6 +104,9 @@ final class WorkerMachine<M extends HeldMessage> {
         this.prefetch = new Prefetch(options.prefetch(), batchSize);
         this.sizing = new RequestSizing(prefetch, batchSize);
         this.buffer = new InvocationBuffer<>(batchSize, fillNanos);
+        this.suspects = new Suspects<>(quarantine, buffer, tasks);
+        this.requests = new LeaseRequests<>(prefetch, sizing, this::emit);
+        this.acks = new AckPacing(prefetch, sizing, settlements);
     }
 
     // Queries
@@ -144,14 +131,14 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Returns the number of occupied slots: running handlers, and invocations that wait only for a thread or to be filled. */
     int occupiedSlots() {
-        return running.size() + Math.min(buffer.size(), freeSlots());
+        return tasks.running().size() + Math.min(buffer.size(), freeSlots());
     }
 
     /** Returns whether closing has nothing to wait for, apart from the handlers of exempt tasks. */
     boolean isQuiescent(Predicate<Task<M>> exempt) {
         return requests.isEmpty()
                 && settlements.messages() == 0
-                && running.stream().allMatch(exempt);
+                && tasks.running().stream().allMatch(exempt);
     }
 
     boolean isClosed() {
@@ -168,7 +155,7 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private int freeSlots() {
-        return Math.max(0, concurrency - running.size());
+        return Math.max(0, concurrency - tasks.running().size());
     }
 
     // Events from the user
@@ -190,7 +177,7 @@ final class WorkerMachine<M extends HeldMessage> {
     void pause(long now) {
         if (state == State.ACTIVE) {
             state = State.PAUSED;
-            cancelRequests();
+            requests.cancelAll();
             releaseUnstarted(now);
         }
         advance(now);
@@ -205,7 +192,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     void resize(int limit, long now) {
         if ((limit < concurrency || (limit > 1 && isSequential())) && state == State.ACTIVE) {
-            cancelRequests();
+            requests.cancelAll();
             releaseUnstarted(now);
         }
         concurrency = limit;
@@ -220,7 +207,7 @@ final class WorkerMachine<M extends HeldMessage> {
     void stop(boolean backlog, long now) {
         if (!isClosed()) {
             state = State.DRAINING;
-            recallRequests(backlog, now);
+            requests.recall(backlog, now);
             releaseUnstarted(now);
         }
         advance(now);
@@ -231,10 +218,10 @@ final class WorkerMachine<M extends HeldMessage> {
         if (state == State.DRAINING) {
             state = State.CLOSING;
         }
-        cancelRequests();
+        requests.cancelAll();
         settlements.abandon(now);
-        for (Task<M> task : running) {
-            Invocation<M> invocation = invocationOf(task);
+        for (Task<M> task : tasks.running()) {
+            Invocation<M> invocation = task.invocation();
             if (invocation.state != Invocation.State.ABANDONED && !exempt.test(task)) {
                 invocation.state = Invocation.State.ABANDONED;
                 emit(new Effect.Abandon<>(task, invocation));
@@ -258,8 +245,8 @@ final class WorkerMachine<M extends HeldMessage> {
         old.suspects.leaveQuarantine();
         deferPrefetch();
         for (Task<M> task : handlers) {
-            running.add(task);
-            scheduleLeaseCheck(invocationOf(task).messages.get(0).leaseNanos(), now);
+            tasks.onStarted(task);
+            extensions.scheduleCheck(task.invocation().messages.get(0).leaseNanos(), now);
         }
         settlements.takeOver(old.settlements, now);
         List<M> unstarted = new ArrayList<>();
@@ -282,22 +269,20 @@ final class WorkerMachine<M extends HeldMessage> {
             long maxPrefetchBytes,
             boolean blockedBacklog,
             long now) {
-        requests.remove(request);
+        requests.onOutcome(request);
         boolean full = messages.size() >= request.max;
         if (full && sizing.hasBacklog()) {
             prefetch.onLeaseFromBacklog(now - request.requestedAt);
         }
         sizing.onResponse(full, blockedBacklog && messages.stream().anyMatch(HeldMessage::hasGroup));
-        if (!full && sizing.leasesBehindAcks()) {
-            leaseHold.setNoLaterThan(now + prefetch.roundTripNanos() / 2);
-        }
+        acks.onResponse(full, now);
         prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
         if (request.state != LeaseRequest.State.WANTED) {
             settlements.release(messages, now);
         } else if (messages.isEmpty() && request == idleCheck) {
             state = State.PAUSED;
         } else {
-            int kept = suspects.admit(messages, concurrency * batchSize, maxDeliveries, () -> heldSuspects(now));
+            int kept = suspects.admit(messages, concurrency * batchSize, maxDeliveries, now);
             if (kept > 0) {
                 admit(messages.subList(0, kept), request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
             }
@@ -329,7 +314,7 @@ final class WorkerMachine<M extends HeldMessage> {
         buffer.addAll(startable, maxDeliveries, prefetched, now);
         release(blocked, now);
         prefetch.onMessageSize(bytes / messages.size());
-        scheduleLeaseCheck(messages.get(0).leaseNanos(), now);
+        extensions.scheduleCheck(messages.get(0).leaseNanos(), now);
         if (allowance < Prefetch.MAX_MESSAGES) {
             shed(allowance, now);
         }
@@ -350,7 +335,7 @@ final class WorkerMachine<M extends HeldMessage> {
                         invocation.prefetched && invocation.messages.stream().anyMatch(prefetch::isAtRisk));
         if (!surplus.isEmpty()) {
             shedding = true;
-            recallRequests(false, now);
+            requests.recall(false, now);
             settlements.release(surplus, now);
         }
     }
@@ -359,35 +344,23 @@ final class WorkerMachine<M extends HeldMessage> {
     private void isolate(List<M> surplus, long now) {
         shedding = true;
         buffer.closeLast();
-        recallRequests(true, now);
+        requests.recall(true, now);
         settlements.release(surplus, now);
     }
 
-    private int heldSuspects(long now) {
-        int count = 0;
-        for (Invocation<M> invocation : buffer) {
-            count += suspects.count(invocation, now);
-        }
-        for (Task<M> task : running) {
-            count += suspects.count(invocationOf(task), now);
-        }
-        return count;
-    }
-
     private boolean isRoundOver(long now) {
-        return requests.isEmpty() && settlements.messages() == 0 && heldSuspects(now) == 0;
+        return requests.isEmpty() && settlements.messages() == 0 && suspects.held(now) == 0;
     }
 
     void leaseFailed(LeaseRequest request, Failure failure, long now) {
-        requests.remove(request);
+        requests.onOutcome(request);
         if (request.state == LeaseRequest.State.WANTED) {
             if (failure == Failure.FATAL) {
                 state = State.DISCONNECTED;
-                cancelRequests();
+                requests.cancelAll();
                 releaseUnstarted(now);
             } else {
-                leaseBackoff.setNoLaterThan(
-                        now + (failure == Failure.NOT_ALLOWED ? NOT_ALLOWED_DELAY_NANOS : RETRY_DELAY_NANOS));
+                requests.backOffAfter(failure, now);
             }
         }
         advance(now);
@@ -410,12 +383,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Reports the end of an extension. The messages themselves show what it achieved. */
     void extended(boolean succeeded, long submittedAt, long now) {
-        extensionsInFlight--;
-        if (succeeded) {
-            lastExtensionNanos = now - submittedAt;
-        } else {
-            renewalBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
-        }
+        extensions.onResponse(succeeded, submittedAt, now);
         advance(now);
     }
 
@@ -423,22 +391,15 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Reports that the user's executor has queued the task. */
     void taskAccepted(Task<M> task, long now) {
-        if (submitting == task) {
-            submitting = null;
-        }
+        tasks.onAccepted(task);
         advance(now);
     }
 
     /** Returns whether messages were released, because another worker may have a thread for them. */
     boolean taskRejected(Task<M> task, long now) {
         boolean released = false;
-        if (dequeue(task)) {
-            if (buffer.endsWithPrefetched() && rejections < MAX_RESUBMISSIONS) {
-                // A pool without a queue rejects a task until the thread of the previous one is idle again.
-                startBackoff.setNoLaterThan(now + (RESUBMIT_DELAY_NANOS << rejections++));
-            } else {
-                released = giveUp(buffer.remove(queued.size(), isSequential(), invocation -> true), now);
-            }
+        if (tasks.dequeue(task) && !(buffer.endsWithPrefetched() && tasks.tryBackOff(now))) {
+            released = giveUp(buffer.remove(tasks.queued(), isSequential(), invocation -> true), now);
         }
         advance(now);
         return released;
@@ -447,10 +408,10 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Returns the invocation to execute on the task's thread, or null if there is none and the task has ended. */
     @Nullable
     Invocation<M> taskStarted(Task<M> task, long now) {
-        Invocation<M> invocation = dequeue(task) && running.size() < concurrency ? assignNext(task, now) : null;
+        Invocation<M> invocation =
+                tasks.dequeue(task) && tasks.running().size() < concurrency ? assignNext(task, now) : null;
         if (invocation != null) {
-            running.add(task);
-            rejections = 0;
+            tasks.onStarted(task);
         }
         advance(now);
         return invocation;
@@ -469,7 +430,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Returns the next invocation to execute on the same thread, or null if the task has ended. */
     @Nullable
     Invocation<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
-        Invocation<M> invocation = invocationOf(task);
+        Invocation<M> invocation = task.invocation();
         boolean abandoned = invocation.state == Invocation.State.ABANDONED;
         boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;
         prefetch.onHandled(invocation, now - invocation.startedAt);
@@ -481,7 +442,7 @@ final class WorkerMachine<M extends HeldMessage> {
         if (acked && !invocation.isAnyReturned()) {
             buffer.onSucceeded(invocation);
         } else {
-            unsettled = acked && !abandoned ? withoutOvertaking(invocation, unsettled, givenUp) : unsettled;
+            unsettled = acked && !abandoned ? invocation.withoutOvertaking(unsettled, givenUp) : unsettled;
             givenUp.addAll(buffer.onFailed(invocation));
             if (isSequential()) {
                 prefetch.restart();
@@ -490,7 +451,7 @@ final class WorkerMachine<M extends HeldMessage> {
             }
         }
         if (invocation.state == Invocation.State.OVERDUE) {
-            unsettled = resolveDuplicates(invocation, unsettled, acked, givenUp);
+            unsettled = duplicates.resolve(invocation, unsettled, acked, givenUp, buffer);
         }
         if (!abandoned && !unsettled.isEmpty()) {
             if (acked && !outcome.ordered()) {
@@ -501,75 +462,28 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         settlements.release(givenUp, now);
         invocation.state = Invocation.State.RETURNED;
-        Invocation<M> next = reusesTasks && running.size() <= concurrency ? assignNext(task, now) : null;
+        Invocation<M> next = reusesTasks && tasks.running().size() <= concurrency ? assignNext(task, now) : null;
         if (next == null) {
-            running.remove(task);
-            task.invocation = null;
+            tasks.onEnded(task);
         }
         advance(now);
         return next;
-    }
-
-    /**
-     * Returns the messages of a batch that may be acknowledged. Those behind one that the handler nacked or released go to
-     * {@code givenUp}, or their ack could arrive first.
-     */
-    private List<M> withoutOvertaking(Invocation<M> invocation, List<M> candidates, List<M> givenUp) {
-        Set<M> unsettled = new LinkedHashSet<>(candidates);
-        Set<Long> brokenRuns = new HashSet<>();
-        for (M message : invocation.messages) {
-            // To the handler, the messages without a group are one run, however many responses filled its batch.
-            long run = message.runEnd() == 0 || message.hasGroup() ? message.runEnd() : -1;
-            if (run != 0 && message.isReturned()) {
-                brokenRuns.add(run);
-            } else if (brokenRuns.contains(run) && unsettled.remove(message)) {
-                givenUp.add(message);
-            }
-        }
-        return List.copyOf(unsettled);
-    }
-
-    /**
-     * Returns the deliveries to settle for an overdue invocation. If it succeeded, a redelivery is acked in place of the stale
-     * original. Otherwise the redelivery is handled next, or given up if it must keep its place in a run.
-     */
-    private List<M> resolveDuplicates(Invocation<M> invocation, List<M> unsettled, boolean acked, List<M> givenUp) {
-        List<M> current = new ArrayList<>(unsettled);
-        for (M message : invocation.messages) {
-            Invocation<M> duplicate = duplicates.unwatch(message);
-            if (duplicate != null) {
-                int index = acked ? current.indexOf(message) : -1;
-                if (index >= 0) {
-                    current.set(index, duplicate.messages.get(0));
-                } else if (duplicate.messages.get(0).runEnd() != 0) {
-                    givenUp.addAll(duplicate.messages);
-                } else {
-                    buffer.addFirst(duplicate);
-                }
-            }
-        }
-        return current;
     }
 
     // The timer
 
     void tick(long now) {
         wake.expire(now);
-        leaseBackoff.expire(now);
-        startBackoff.expire(now);
-        renewalBackoff.expire(now);
+        tasks.tick(now);
+        extensions.tick(now);
         settlements.retryDue(now);
-        if (cancellation.expire(now)) {
-            requests.stream()
-                    .filter(request -> request.state == LeaseRequest.State.UNWANTED)
-                    .forEach(this::cancel);
-        }
+        requests.tick(now);
         if (prefetchCheck.expire(now)) {
             releaseStalePrefetch(now);
         }
-        if (leaseCheck.expire(now)) {
+        if (extensions.pollCheck(now)) {
             enforceMaxRun(now);
-            extendLeases(0, now);
+            extensions.extend(heldMessages(now), now);
         }
         advance(now);
     }
@@ -588,18 +502,16 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void enforceMaxRun(long now) {
-        for (Task<M> task : running) {
-            Invocation<M> invocation = invocationOf(task);
+        for (Task<M> task : tasks.running()) {
+            Invocation<M> invocation = task.invocation();
             if (invocation.state == Invocation.State.RUNNING && now - invocation.startedAt >= maxRunNanos) {
                 invocation.state = Invocation.State.OVERDUE;
                 duplicates.watch(invocation);
                 emit(new Effect.Overdue<>(task, invocation));
             }
         }
-        // An executor may block a submission, or silently drop a task.
-        boolean awaitedThread = !queued.isEmpty();
-        submitting = null;
-        queued.removeIf(task -> now - task.createdAt >= maxRunNanos);
+        boolean awaitedThread = tasks.queued() > 0;
+        tasks.dropQueued(maxRunNanos, now);
         if (giveUp(buffer.remove(0, isSequential(), invocation -> now - invocation.arrivedAt >= maxRunNanos), now)
                 && awaitedThread) {
             emit(new Effect.Starved<>());
@@ -612,17 +524,17 @@ final class WorkerMachine<M extends HeldMessage> {
             return false;
         }
         prefetch.restart();
-        leaseBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
+        requests.backOff(now);
         release(messages, now);
         return true;
     }
 
-    /** Extends, in one command, all leases of which a third has elapsed, and schedules the next check. */
-    private void extendLeases(long minNanos, long now) {
+    /** Returns the messages whose leases must not expire. */
+    private List<M> heldMessages(long now) {
         List<M> held = settlements.pendingAcks();
-        for (Task<M> task : running) {
-            if (invocationOf(task).state == Invocation.State.RUNNING) {
-                held.addAll(invocationOf(task).messages);
+        for (Task<M> task : tasks.running()) {
+            if (task.invocation().state == Invocation.State.RUNNING) {
+                held.addAll(task.invocation().messages);
             }
         }
         buffer.forEach(invocation -> held.addAll(invocation.messages));
@@ -631,21 +543,7 @@ final class WorkerMachine<M extends HeldMessage> {
                 held.addAll(duplicate.messages);
             }
         }
-        held.stream().mapToLong(HeldMessage::leaseNanos).min().ifPresent(lease -> scheduleLeaseCheck(lease, now));
-        held.removeIf(each -> each.hasEnded() || each.leaseDeadline() - now >= each.leaseNanos() / 3 * 2);
-        if (!held.isEmpty()) {
-            extensionsInFlight++;
-            emit(new Effect.Extend<>(held, Math.max(minNanos, held.get(0).leaseNanos())));
-        }
-    }
-
-    /**
-     * Schedules a check at a quarter of the lease, and at least once per second. Checks are aligned across workers so
-     * that their extensions share log entries.
-     */
-    private void scheduleLeaseCheck(long leaseNanos, long now) {
-        long interval = Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(MAX_CHECK_INTERVAL_NANOS, leaseNanos / 4));
-        leaseCheck.setNoLaterThan(now + interval - Math.floorMod(now, interval));
+        return held;
     }
 
     // What follows every event
@@ -657,9 +555,7 @@ final class WorkerMachine<M extends HeldMessage> {
         if (suspects.occupiesQuarantine() && isRoundOver(now)) {
             suspects.leaveQuarantine();
         }
-        if (state != State.ACTIVE || (running.isEmpty() && buffer.size() == 0) || leaseHold.remaining(now) <= 0) {
-            leaseHold.clear();
-        }
+        acks.update(expectsAcks(), now);
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
             requestMessages(now);
@@ -669,7 +565,7 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         if (state == State.CLOSING
                 && settlements.areAllAbandoned()
-                && running.stream().allMatch(task -> invocationOf(task).state == Invocation.State.ABANDONED)) {
+                && tasks.running().stream().allMatch(task -> task.invocation().state == Invocation.State.ABANDONED)) {
             state = State.DRAINED;
             emit(new Effect.Drained<>());
         }
@@ -681,41 +577,23 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void flushAcks(long now) {
-        if (leaseHold.isSet() || awaitsMoreAcks(now)) {
-            return;
-        }
-        ackHold.clear();
-        settlements.flushPaced(state == State.ACTIVE && sizing.isDrained() ? concurrency / 2 : 0, now);
+        acks.flush(expectsAcks(), state == State.ACTIVE ? concurrency : 0, now);
     }
 
-    /**
-     * Returns whether to hold back the acks of groups for handlers that are about to finish. The groups then share one round
-     * trip, instead of taking turns with two.
-     */
-    private boolean awaitsMoreAcks(long now) {
-        if (state != State.ACTIVE
-                || !sizing.isDrained()
-                || (running.isEmpty() && buffer.size() == 0)
-                || sizing.leasesBehindAcks() // they have waited for the lease hold
-                || prefetch.isInRuns()
-                || !prefetch.isNetworkBound()
-                || !settlements.isAnyAckUrgent()) {
-            return false;
-        }
-        ackHold.setNoLaterThan(now + prefetch.roundTripNanos() / 4);
-        return ackHold.remaining(now) > 0;
+    private boolean expectsAcks() {
+        return state == State.ACTIVE && hasWork();
+    }
+
+    private boolean hasWork() {
+        return !tasks.running().isEmpty() || buffer.size() > 0;
     }
 
     private void requestThread(long now) {
-        if (submitting == null
-                && !startBackoff.isSet()
-                && queued.size() < freeSlots()
+        if (tasks.maySubmit()
+                && tasks.queued() < freeSlots()
                 && canStartFirst(now)
-                && queued.size() < buffer.ready(now)) {
-            var task = new Task<M>(now);
-            submitting = task;
-            queued.add(task);
-            emit(new Effect.Start<>(task));
+                && tasks.queued() < buffer.ready(now)) {
+            emit(new Effect.Start<>(tasks.submit(now)));
         }
     }
 
@@ -728,9 +606,8 @@ final class WorkerMachine<M extends HeldMessage> {
         if (!first.isLeaseOver(now)) {
             return true;
         }
-        if (extensionsInFlight == 0 && !renewalBackoff.isSet()) {
-            // On a cluster that responds more slowly than the lease lasts, only a longer one is still valid on arrival.
-            extendLeases(2 * lastExtensionNanos, now);
+        if (extensions.mayRenew()) {
+            extensions.renew(heldMessages(now), now);
         }
         return false;
     }
@@ -761,14 +638,17 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Requests messages for the free slots and the prefetch window. */
     private void requestMessages(long now) {
-        if (shedding || leaseHold.isSet() || leaseBackoff.isSet() || (suspects.areLimited() && !isRoundOver(now))) {
+        if (shedding
+                || acks.holdsRequests()
+                || requests.isBackingOff()
+                || (suspects.areLimited() && !isRoundOver(now))) {
             return;
         }
         if (suspects.awaitsQuarantine()) {
-            leaseBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
+            requests.backOff(now);
             return;
         }
-        if (pausesWhenIdle && running.isEmpty() && buffer.size() == 0 && settlements.messages() == 0) {
+        if (pausesWhenIdle && !hasWork() && settlements.messages() == 0) {
             // An earlier request may have missed a message that the last ack unblocked.
             if (requests.isEmpty()) {
                 idleCheck =
@@ -777,11 +657,9 @@ final class WorkerMachine<M extends HeldMessage> {
             return;
         }
         int window = prefetch.window(concurrency, buffer, now);
-        int slots = concurrency - running.size() - buffer.size();
-        int forSlots = slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0);
-        for (int i = 0; i < requests.size(); i++) {
-            forSlots -= requests.get(i).max;
-        }
+        int slots = concurrency - tasks.running().size() - buffer.size();
+        int forSlots =
+                slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0) - requests.messages();
         // A slot is free once its handler returns, so leasing overlaps with settling, but only up to a limit.
         int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
         int ahead = Math.max(0, window - buffer.followers() * batchSize);
@@ -805,8 +683,7 @@ final class WorkerMachine<M extends HeldMessage> {
         var request = new LeaseRequest(
                 Math.min(max, suspects.limit()), waitNanos, prefetches, runLength, concurrency == 1, now);
         request.followsAcks = sizing.leasesBehindAcks() && settlements.isAnyInFlight();
-        requests.add(request);
-        emit(new Effect.Lease<>(request));
+        requests.submit(request);
         return request;
     }
 
@@ -814,34 +691,24 @@ final class WorkerMachine<M extends HeldMessage> {
         if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
             prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
         }
-        if (buffer.size() > 0 && !leaseCheck.isSet()) { // a duplicate that is no longer held back
-            leaseCheck.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
+        if (buffer.size() > 0) { // perhaps a duplicate that is no longer held back
+            extensions.ensureCheck(now);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
-        delay = Math.min(delay, untilHoldEnds(now));
-        delay = Math.min(delay, Math.min(leaseBackoff.remaining(now), startBackoff.remaining(now)));
-        delay = Math.min(delay, Math.min(renewalBackoff.remaining(now), cancellation.remaining(now)));
-        delay = Math.min(delay, Math.min(leaseCheck.remaining(now), prefetchCheck.remaining(now)));
-        wake.expire(now - MAX_CHECK_INTERVAL_NANOS); // scheduling may have failed for lack of memory
+        delay = Math.min(delay, Math.min(acks.untilDue(now), prefetchCheck.remaining(now)));
+        delay = Math.min(delay, Math.min(requests.untilDue(now), tasks.untilDue(now)));
+        delay = Math.min(delay, extensions.untilDue(now));
+        wake.expire(now - LeaseExtensions.MAX_CHECK_INTERVAL_NANOS); // scheduling may have failed for lack of memory
         if (delay < wake.remaining(now) && wake.remaining(now) > 0) {
             wake.setNoLaterThan(now + delay);
             emit(new Effect.Wake<>(delay));
         }
     }
 
-    /** Returns the time until acks or a request that are held back are due, or {@code Long.MAX_VALUE}. */
-    private long untilHoldEnds(long now) {
-        if (leaseHold.isSet()) {
-            return leaseHold.remaining(now);
-        }
-        return ackHold.isSet() && !settlements.isAnyInFlight() ? ackHold.remaining(now) : settlements.untilFlush(now);
-    }
-
     // Returning messages
 
     private void releaseUnstarted(long now) {
-        queued.clear();
-        submitting = null;
+        tasks.dropAllQueued();
         List<M> unstarted = buffer.remove(0, isSequential(), invocation -> true);
         unstarted.addAll(duplicates.removeAll());
         release(unstarted, now);
@@ -857,45 +724,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Starts and leases nothing until messages are back in the queue, because a later response would overtake them. */
     private void awaitReturns(long now) {
         shedding = true;
-        recallRequests(false, now);
-    }
-
-    /**
-     * Withdraws all requests. The messages of a cancelled request return to the queue in the background. A lease from a
-     * backlog is about to be answered, so it is awaited instead, and the worker knows when its messages are back.
-     */
-    private void recallRequests(boolean backlog, long now) {
-        for (LeaseRequest request : requests) {
-            if (request.state == LeaseRequest.State.WANTED
-                    && (backlog || (request.prefetches && sizing.hasBacklog()))) {
-                request.state = LeaseRequest.State.UNWANTED;
-                cancellation.setNoLaterThan(now + prefetch.patienceNanos());
-            } else if (request.state == LeaseRequest.State.WANTED) {
-                cancel(request);
-            }
-        }
-    }
-
-    private void cancelRequests() {
-        requests.forEach(this::cancel);
-    }
-
-    private void cancel(LeaseRequest request) {
-        if (request.state != LeaseRequest.State.CANCELLED) {
-            request.state = LeaseRequest.State.CANCELLED;
-            emit(new Effect.Cancel<>(request));
-        }
-    }
-
-    private boolean dequeue(Task<M> task) {
-        if (submitting == task) {
-            submitting = null;
-        }
-        return queued.remove(task);
-    }
-
-    private Invocation<M> invocationOf(Task<M> task) {
-        return Objects.requireNonNull(task.invocation, "the task runs no handler");
+        requests.recall(false, now);
     }
 
     private void emit(Effect<M> effect) {

@@ -4,10 +4,14 @@
  *
  * <ul>
  *   <li>{@code WorkerMachine}: every decision, as a state machine that receives events and returns {@code Effect}s. Its
- *       parts are {@code InvocationBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
- *       {@code RequestSizing} (in which requests),
- *       {@code Suspects} (messages that may crash the process), {@code Settlements} (coalescing and retries) and
- *       {@code Duplicates} (redeliveries of overdue messages).
+ *       Javadoc has the state diagram. Its parts each have one job:
+ *       <ul>
+ *         <li>getting messages: {@code Prefetch} (how many to lease ahead), {@code RequestSizing} (in which requests),
+ *             {@code LeaseRequests} (those that are unanswered) and {@code Suspects} (messages that may crash the process);
+ *         <li>holding them: {@code InvocationBuffer} (those that wait for a handler), {@code HandlerTasks} (the handlers'
+ *             threads), {@code LeaseExtensions} and {@code Duplicates} (redeliveries of overdue messages);
+ *         <li>settling them: {@code Settlements} (coalescing and retries) and {@code AckPacing} (when acks are sent).
+ *       </ul>
  *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.
  *   <li>{@code HandlerThreads} and {@code HandlerFailures}: the threads that a node's workers share, and the reports of
  *       handlers' exceptions.
