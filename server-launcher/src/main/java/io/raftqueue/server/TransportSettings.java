@@ -58,8 +58,10 @@ record TransportSettings(
      */
     static @Nullable OptionValue<Transport> choose(
             @Nullable String transportFlag, @Nullable String engineFlag, Map<String, String> environment) {
-        OptionValue<Transport> named = parse(OptionValue.text("transport", transportFlag, environment, ""));
-        OptionValue<Transport> older = parse(OptionValue.text("engine", engineFlag, environment, ""));
+        // Either flag overrides both variables.
+        Map<String, String> variables = transportFlag == null && engineFlag == null ? environment : Map.of();
+        OptionValue<Transport> named = parse(OptionValue.text("transport", transportFlag, variables, ""));
+        OptionValue<Transport> older = parse(OptionValue.text("engine", engineFlag, variables, ""));
         if (named != null && older != null && named.value() != older.value()) {
             throw CommandFailure.usage(older.source() + " selects the " + older.value() + " transport, and "
                     + named.source() + " selects " + named.value() + ": leave " + older.source() + " out");

@@ -39,9 +39,11 @@ class TransportSettingsTest {
         Map<String, String> environment = Map.of("RAFTQUEUE_ENGINE", "JGROUPS_RAFT");
         assertThat(parse(environment).transport()).isEqualTo(Transport.JGROUPS);
         assertThat(parse(environment, "-engine=built-in").transport()).isEqualTo(Transport.DIRECT);
-        assertThat(parse(environment, "-transport=jgroups").transport()).isEqualTo(Transport.JGROUPS);
-        assertThatThrownBy(() -> parse(environment, "-transport=direct"))
-                .hasMessageContaining("leave RAFTQUEUE_ENGINE out");
+        assertThat(parse(environment, "-transport=direct").transport()).isEqualTo(Transport.DIRECT);
+        assertThat(parse(Map.of(), "-transport=jgroups", "-engine=jgroups-raft").transport())
+                .isEqualTo(Transport.JGROUPS);
+        assertThatThrownBy(() -> parse(Map.of(), "-transport=direct", "-engine=jgroups-raft"))
+                .hasMessageContaining("leave -engine out");
         assertThatThrownBy(() -> parse(Map.of(), "-engine=built-in", "-jgroups-stack=a.xml"))
                 .hasMessageContaining("uses no JGroups stack");
     }
