@@ -67,8 +67,7 @@ class HardeningMutantsTest {
         VOTES_OF_OTHER_TERMS_COUNT(SCENARIOS, "HardenedElection", "header.currTerm() == raft.currentTerm()", "true"),
         LEARNERS_NEVER_VOTE(SCENARIOS, "HardenedElection", "voteAsLearner(message.getSrc(), header.currTerm());", ""),
         VOTES_WITH_BETTER_LOGS_COUNT(SCENARIOS, "HardenedElection", "getVotes().remove(voter);", ""),
-        DIRECT_VOTES_IGNORE_THE_LOG(
-                SCENARIOS, "RaftLink", "raft.host().isUpToDate(Objects.requireNonNull(receivedRequest))", "true"),
+        DIRECT_VOTES_IGNORE_THE_LOG(SCENARIOS, "JGroupsRaft", "raft.host().isUpToDate(request)", "true"),
         REFUSED_VOTES_COUNT(SCENARIOS, "JGroupsRaft", " && vote.granted()", ""),
         REMOVED_CANDIDATE_COUNTS_ITS_VOTE(SCENARIOS, "HardenedElection", "hardened.isVoter() ? 0 : 1", "0"),
         VIEW_CHANGES_DURING_A_ROUND(
@@ -84,6 +83,8 @@ class HardeningMutantsTest {
                 "HardenedRaft",
                 "raftThread == Thread.currentThread()",
                 "true"),
+        FAILED_REQUESTS_ARE_NEVER_COMMITTED(
+                PROTOCOLS + "soleVoterStopsIfItsRequestTableFails", "DurableRequests", "failure = e;", ""),
         FULL_DISK_GOES_UNNOTICED(
                 "consensus.FollowerResponsesTest#appendGetsNoResponseWhileTheDiskIsFull",
                 "WritableLog",

@@ -32,11 +32,16 @@ final class MessageBounds {
         } else if (m instanceof Heartbeat h) {
             return allowsTime(h.time());
         } else if (m instanceof PreVoteRequest r) {
-            return r.lastTerm() < r.term(); // a candidate's term is newer than the last term in its log
+            return allowsCandidate(r.term(), r.lastTerm());
         } else if (m instanceof VoteRequest r) {
-            return r.lastTerm() < r.term();
+            return allowsCandidate(r.term(), r.lastTerm());
         }
         return true;
+    }
+
+    /** A candidate's term is newer than the last in its log. So it is never 0, at which jgroups-raft would step down. */
+    private static boolean allowsCandidate(long term, long lastTerm) {
+        return lastTerm >= 0 && lastTerm < term;
     }
 
     boolean allowsTerm(long term) {

@@ -26,8 +26,9 @@ public final class RaftHost {
         return server.configuration();
     }
 
+    /** The leader of this term, or null if none is known or this server has just stepped down. */
     public @Nullable UUID leader() {
-        return server.leader;
+        return server.self.equals(server.leader) && server.role != RaftRole.LEADER ? null : server.leader;
     }
 
     public long commitIndex() {

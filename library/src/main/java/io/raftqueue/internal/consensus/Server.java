@@ -198,6 +198,7 @@ final class Server {
         leadership = null;
         if (ended != null) {
             ended.stop();
+            engine.onClusterChanged(); // before the listeners, which may ask it who leads
         }
         if (next == RaftRole.FOLLOWER) {
             election.restartTimer();

@@ -31,6 +31,7 @@ public final class NodeChannel implements AutoCloseable {
 
     public void connect() throws Exception {
         stack.connect(node::stop);
+        engine.protocol().onStop(node::stop);
         node.start();
     }
 

@@ -2,8 +2,11 @@ package io.raftqueue.internal.jgroups;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.invoke.MethodHandles;
 import java.util.Properties;
 import java.util.zip.CRC32;
+import org.jgroups.protocols.raft.ELECTION;
+import org.jgroups.protocols.raft.RAFT;
 import org.jspecify.annotations.Nullable;
 
 /** Refuses other releases of jgroups-raft: the hardened subclasses depend on the internals of one. */
@@ -18,9 +21,19 @@ public final class TestedVersion {
 
     private TestedVersion() {}
 
-    /** Throws an IllegalStateException with the remedy, if the class path has another release. */
+    /** Throws an IllegalStateException with the remedy, if the class path has another release, or its IDs are taken. */
     public static void check() throws IOException {
         check(TestedVersion.class.getClassLoader());
+        try {
+            MethodHandles.publicLookup().ensureInitialized(RAFT.class);
+            MethodHandles.publicLookup().ensureInitialized(ELECTION.class);
+        } catch (ExceptionInInitializerError | NoClassDefFoundError | IllegalAccessException e) {
+            throw new IllegalStateException(
+                    "jgroups-raft cannot register its classes with JGroups ("
+                            + (e.getCause() == null ? e : e.getCause())
+                            + "): give the application's own protocols IDs other than 520 and 521, and its headers IDs other than 2000 to 2004 and 3000 to 3007",
+                    e);
+        }
     }
 
     static void check(ClassLoader loader) throws IOException {

@@ -26,7 +26,6 @@ import org.jgroups.raft.util.CommitTable;
 import org.jgroups.raft.util.RequestTable;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.MessageBatch;
-import org.jgroups.util.Util;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -187,9 +186,9 @@ class JGroupsProtocolsTest {
         assertThat(raft.isLeader()).isTrue();
     }
 
-    /** A missing buffer stands for an OutOfMemoryError while the table grows: {@code RAFT} logs both, and goes on. */
+    /** A missing buffer stands for an OutOfMemoryError while the table grows: {@code RAFT} would log both, and go on. */
     @Test
-    void soleVoterStopsOrCommitsAfterItsRequestTableFailed() throws Exception {
+    void soleVoterStopsIfItsRequestTableFails() throws Exception {
         SimulatedCluster alone = SimulatedCluster.of(1);
         SimulatedServer leader = alone.server(0);
         alone.run(1_000);
@@ -197,28 +196,10 @@ class JGroupsProtocolsTest {
         Field buffer = RequestTable.class.getDeclaredField("requests");
         table.setAccessible(true);
         buffer.setAccessible(true);
-        Object requests = table.get(raft(leader));
-        Object intact = buffer.get(requests);
-        raft(leader).setDownProtocol(new Protocol() {
-            @Override
-            public Object down(Message multicast) { // follows the swallowed failure
-                Util.setField(buffer, requests, intact);
-                raft(leader).setDownProtocol(election(leader));
-                return null;
-            }
-        });
-        buffer.set(requests, null);
+        buffer.set(table.get(raft(leader)), null);
+        leader.consensus.propose(new byte[1], leader.now());
 
-        try {
-            alone.propose(leader);
-        } catch (RuntimeException stopsTheNode) {
-            return;
-        }
-        long next = alone.propose(leader);
-        alone.run(60_000);
-
-        assertThat(leader.leads()).isTrue();
-        assertThat(leader.consensus.commitIndex()).isEqualTo(next);
+        assertThatThrownBy(leader::flush).hasStackTraceContaining("DurableRequests.create");
     }
 
     @ParameterizedTest

@@ -16,7 +16,21 @@ public final class Addresses {
     /** How much of a node's ID a JGroups address can hold. */
     public static final int MAX_ID_BYTES = 255;
 
+    /** Only a subclass can see whether the JVM has a print function. */
+    private static final class Printing extends ExtendedUUID {
+        static boolean isCustom() {
+            return print_function != null;
+        }
+    }
+
     private Addresses() {}
+
+    /** Makes addresses print as node IDs, as {@code RAFT.init} does, unless the application has its own format. */
+    static void printAsIds() {
+        if (!Printing.isCustom()) {
+            ExtendedUUID.setPrintFunction(RAFT.print_function);
+        }
+    }
 
     public static Address of(UUID incarnation, String raftId) {
         return new ExtendedUUID(incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits())

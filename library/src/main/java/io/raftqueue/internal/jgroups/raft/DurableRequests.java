@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DurableRequests extends RequestTable<String> {
 
+    private @Nullable Throwable failure;
+
     DurableRequests(long firstIndex) {
         requests = new ArrayRingBuffer<>(firstIndex);
     }
@@ -24,7 +26,16 @@ final class DurableRequests extends RequestTable<String> {
             @Nullable CompletableFuture<byte[]> caller,
             Supplier<Integer> majority,
             @Nullable Options options) {
-        requests.set(index, new Entry<>(caller, options));
+        try {
+            requests.set(index, new Entry<>(caller, options));
+        } catch (RuntimeException | Error e) {
+            failure = e;
+        }
+    }
+
+    /** Throws the failure of {@link #create}. {@code RAFT} would append the entry anyway, and never commit it. */
+    void checkCreated() {
+        NodeRaft.rethrow(failure);
     }
 
     /** The last entry that a majority has, or 0. {@link #add} reports only whether the acknowledged one is such. */

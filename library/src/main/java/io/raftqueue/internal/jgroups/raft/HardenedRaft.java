@@ -184,6 +184,7 @@ public final class HardenedRaft extends NodeRaft {
             requests.add(new DownRequest(null, e.payload(), 0, e.payload().length, e.internal(), null, false));
         }
         process(requests);
+        ((DurableRequests) request_table).checkCreated();
         if (last_appended != expected) { // it only logs the failure of a request
             throw new IllegalStateException("jgroups-raft appended up to " + last_appended + " instead of " + expected);
         }
@@ -272,9 +273,6 @@ public final class HardenedRaft extends NodeRaft {
 
     @Override
     public void start() {}
-
-    @Override
-    public void stop() {}
 
     @Override
     public void handleView(View ignored) {}

@@ -14,11 +14,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.AppendResult;
-import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.util.CommitTable;
 import org.jgroups.stack.Protocol;
-import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,12 +28,14 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     private final HardenedRaft raft;
     private final HardenedElection election;
     private final RaftLink link;
+    private final Transport transport;
 
     /**
      * @param name the node's ID
      * @param transport decides the format of votes
      */
     public JGroupsRaft(String name, Transport transport) {
+        this.transport = transport;
         raft = new HardenedRaft(name);
         election = new HardenedElection(raft);
         link = new RaftLink(raft, election, transport);
@@ -55,7 +55,7 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
 
     /** Returns the handle for a channel whose stack has the {@link #protocols}. */
     public RaftHandle attach(JChannel channel, HostNode node, SegmentedLog log) {
-        ExtendedUUID.setPrintFunction(RAFT.print_function); // as RAFT.init does, so that addresses print as node IDs
+        Addresses.printAsIds();
         raft.attach(node, log);
         return new RaftHandle(channel, raft.stateMachine());
     }
@@ -99,7 +99,12 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     public boolean onVoteRequest(UUID from, RaftMessage.VoteRequest request) {
         raft.enter();
         long before = raft.currentTerm();
-        link.deliver(from, request);
+        if (transport == Transport.JGROUPS || raft.host().isUpToDate(request)) {
+            link.deliver(from, request);
+        } else { // a direct vote does not name the voter's last entry, so the candidate cannot compare the logs
+            enterTerm(Math.max(before, request.term()), null);
+            raft.host().send(from, new RaftMessage.VoteResponse(raft.currentTerm(), false));
+        }
         if (raft.currentTerm() > before) {
             raft.host().onNewTerm();
         }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.jgroups.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -27,6 +28,8 @@ public abstract class NodeRaft extends RAFT {
     /** Runs application code, which would stall the node if it blocked on the Raft thread. */
     private volatile Executor callbacks = Runnable::run;
 
+    private volatile Runnable onStop = () -> {};
+
     /** Chains the notifications, so that role changes are delivered in order. */
     @GuardedBy("this")
     private CompletableFuture<?> notifications = CompletableFuture.completedFuture(null);
@@ -49,8 +52,48 @@ public abstract class NodeRaft extends RAFT {
         callbacks = executor;
     }
 
+    /** Sets what stops the node, once it runs. It must be safe to repeat. */
+    public void onStop(Runnable action) {
+        onStop = action;
+    }
+
+    /** Throws a failure that was kept from {@code RAFT}, which would only log it. */
+    static void rethrow(@Nullable Throwable failure) {
+        if (failure instanceof RuntimeException e) {
+            throw e;
+        } else if (failure instanceof Error e) {
+            throw e;
+        }
+    }
+
     @Override
     public void init() {}
+
+    @Override
+    public void stop() {
+        onStop.run();
+    }
+
+    // The fields are not volatile. Without the fences, a loop that polls one might never read it again.
+
+    @Override
+    public long commitIndex() {
+        VarHandle.acquireFence();
+        return commit_index;
+    }
+
+    @Override
+    public long lastAppended() {
+        VarHandle.acquireFence();
+        return last_appended;
+    }
+
+    /** The original is -1 while the node is in no cluster. */
+    @Override
+    public int majority() {
+        VarHandle.acquireFence();
+        return Math.max(1, majority);
+    }
 
     /** Accepts only the node's own, which a {@code RaftHandle} sets when it is created. */
     @Override

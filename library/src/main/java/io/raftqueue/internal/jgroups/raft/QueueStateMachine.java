@@ -46,11 +46,7 @@ final class QueueStateMachine implements StateMachine {
     /** Throws the failure of {@link #apply}. {@code RAFT} would skip the entry, and the replicas would diverge. */
     void end() {
         next = null;
-        if (failure instanceof RuntimeException e) {
-            throw e;
-        } else if (failure instanceof Error e) {
-            throw e;
-        }
+        NodeRaft.rethrow(failure);
     }
 
     @Override

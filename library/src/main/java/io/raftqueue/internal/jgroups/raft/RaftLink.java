@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * does not do for headers, and no {@code ObjectMessage} is read from the network. Public for JMX.
  *
  * <p>A vote of {@code ELECTION} names the voter's last entry, and the candidate compares the logs. Only the JGroups
- * transport has a message for that. In the format of the direct transport, which older releases read, the voter
- * compares the logs and sends the result.
+ * transport has a message for that. In the format of the direct transport, which older releases read, a vote is
+ * only granted or refused, so there the voter compares the logs before {@code ELECTION} sees the request.
  */
 @MBean(description = "Marshals the messages of jgroups-raft")
 public final class RaftLink extends Protocol {
@@ -50,7 +50,6 @@ public final class RaftLink extends Protocol {
     // Confined to the Raft thread.
     private boolean transfer;
     private RaftMessage.@Nullable VoteRequest sentRequest;
-    private RaftMessage.@Nullable VoteRequest receivedRequest;
     private @Nullable AppendResult result;
 
     RaftLink(HardenedRaft raft, HardenedElection election, Transport transport) {
@@ -110,8 +109,7 @@ public final class RaftLink extends Protocol {
 
     private RaftMessage toVote(RaftHeader header) throws IOException {
         if (transport == Transport.DIRECT) {
-            return new RaftMessage.VoteResponse(
-                    header.currTerm(), raft.host().isUpToDate(Objects.requireNonNull(receivedRequest)));
+            return new RaftMessage.VoteResponse(header.currTerm(), true);
         }
         DataInput fields = fields(header);
         long lastTerm = Bits.readLongCompressed(fields);
@@ -142,7 +140,6 @@ public final class RaftLink extends Protocol {
     }
 
     void deliver(UUID from, RaftMessage.VoteRequest request) {
-        receivedRequest = request;
         deliver(from, electionId, new VoteRequest(request.term()));
     }
 

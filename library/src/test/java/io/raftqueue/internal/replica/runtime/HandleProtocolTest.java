@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.Role;
 import io.raftqueue.internal.queue.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,6 +63,26 @@ class HandleProtocolTest {
         handle.raft().start();
 
         assertThat(raftThreads()).isEqualTo(before);
+    }
+
+    @Test
+    void stoppingTheProtocolStopsTheNode() {
+        handle.raft().stop();
+
+        await().until(() -> replica.status().role() == Role.SHUTDOWN);
+    }
+
+    @Test
+    void majorityIsOneBeforeTheNodeHasJoined() {
+        String free = ReplicasFixture.freeAddresses(1).get(0);
+        RunningReplica waiting =
+                ReplicasFixture.start("waiting", directory.resolve("waiting"), new Begin.AwaitJoin(), free, List.of());
+        try {
+            assertThat(waiting.unwrap(RaftHandle.class, Runnable::run).raft().majority())
+                    .isEqualTo(1);
+        } finally {
+            waiting.close();
+        }
     }
 
     @Test
