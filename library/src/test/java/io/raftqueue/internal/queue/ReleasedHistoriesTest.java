@@ -13,12 +13,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Replaying a release's batches must yield the results and state that the release produced, because an old log is
@@ -71,19 +73,93 @@ class ReleasedHistoriesTest {
         "7, 14, 60, a5fae885-c06dea13",
         "7, 21, 4000, 133019dc-62f2527a",
         "7, 22, 4000, d518e3a1-bc7667d7",
+        "8, 1, 5, c9059e14-3f684fa8",
+        "8, 2, 5, 678d290f-7a6e1008",
+        "8, 3, 5, 06f0bf05-c0b6486a",
+        "8, 4, 5, e42b4d0c-77866ff0",
+        "8, 11, 60, 6d4a7941-562d0654",
+        "8, 12, 60, a2991541-42de94b3",
+        "8, 21, 4000, 153c7800-819ecfcd",
+        "8, 22, 4000, 591eb2b6-d008e1e5",
     })
     void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
         assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
     }
 
-    @Test
-    void historiesContainEveryCommandOfLevel7() {
-        var history = new History(7, 2, 5);
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void historiesContainEveryCommandOfTheirLevel(int level) {
+        var history = new History(level, 2, 5);
         history.run();
         assertThat(history.tags)
                 .containsAll(Stream.of(CommandTag.values())
-                        .filter(tag -> tag.level == 7)
+                        .filter(tag -> tag.level == level)
                         .toList());
+    }
+
+    /** Covers the rules of level 8 that random histories do not reach. */
+    @Test
+    void rareRulesOfLevel8MatchTheRelease() {
+        var script = new Script();
+
+        // More than 1,000 queues, and a purge that takes several entries
+        script.apply(IntStream.range(0, 1_100)
+                .mapToObj(number -> new Command.Configure("q" + number, 0, 0))
+                .toArray(Command[]::new));
+        for (int i = 0; i < 10; i++) {
+            script.send("q0", 500, Map.of(ReservedHeaders.GROUP, "g" + i));
+        }
+        script.apply(new Command.Purge("q0"));
+        for (int i = 0; i < 3; i++) {
+            script.apply(new DeliveryCommand.PassTime("q0"));
+        }
+
+        // The first dead letter of a group fails again after the move of both was prepared
+        script.apply(new Command.Configure(
+                "q1", Map.of(), new ConfigureOptions(ConfigureOptions.Precondition.NONE, "q2", Map.of(), Set.of(), 1)));
+        script.send("q1", 2, Map.of(ReservedHeaders.GROUP, "g"));
+        script.rejectNext("q1");
+        script.rejectNext("q1");
+        MoveDeadLetters.Candidates found = script.state.findMovableDeadLetters("", 2);
+        Command move = found.command(found.messages().stream()
+                .map(dead -> found.prepare(dead, Script.body(Map.of(ReservedHeaders.GROUP, "g")), "broken"))
+                .toList());
+        script.apply(new DeliveryCommand.Requeue("q1", 0, 1));
+        script.rejectNext("q1");
+        script.apply(move);
+
+        assertThat("%08x".formatted(script.checksum.getValue())).isEqualTo("25606084");
+    }
+
+    /** Applies batches of level 8, and keeps a checksum of their results and of the state after each. */
+    private static final class Script {
+        private final QueueState state = new QueueState(1_000);
+        private final CRC32 checksum = new CRC32();
+
+        static MessageBody body(Map<String, String> headers) {
+            return new MessageBody(new byte[1], "", headers, 1, null);
+        }
+
+        Result apply(Command... commands) {
+            long index = state.appliedIndex() + 1;
+            var batch = new CommandBatch(8, NODES[0], 1, index, List.of(commands));
+            List<Result> results = ((Outcome.Applied) state.apply(index, index, batch, Changes.NONE)).results();
+            checksum.update(ResultCodec.encode(results));
+            checksum.update(state.snapshot());
+            return results.get(0);
+        }
+
+        void send(String queue, int count, Map<String, String> headers) {
+            apply(new SendingCommand.SendEach(
+                    queue, Collections.nCopies(count, new SendingCommand.OutgoingMessage(body(headers), -1, -1))));
+        }
+
+        void rejectNext(String queue) {
+            var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, 1, 0, 0, 7));
+            var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
+            apply(new DeliveryCommand.Nack(
+                    queue, leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, -1, null));
+        }
     }
 
     /** Has its own command generator, because those of other tests change with the newest rules. */
@@ -117,7 +193,7 @@ class ReleasedHistoriesTest {
                 long serial = state.lastSerial(NODES[member], epochs[member]) + 1;
                 List<Command> commands = new ArrayList<>();
                 for (int i = random.nextInt(4); i >= 0; i--) {
-                    commands.add(level == 1 ? level1Command() : level < 7 ? anyCommand() : level7Command());
+                    commands.add(command());
                 }
                 commands.forEach(command -> tags.add(command.tag()));
                 if (level >= 7 && random.nextInt(200) == 0) {
@@ -159,6 +235,15 @@ class ReleasedHistoriesTest {
 
         private String queue() {
             return "q" + Math.min(random.nextInt(7), random.nextInt(7));
+        }
+
+        private Command command() {
+            return switch (level) {
+                case 1 -> level1Command();
+                case 7 -> level7Command();
+                case 8 -> level8Command();
+                default -> anyCommand();
+            };
         }
 
         private Command level1Command() {
@@ -222,6 +307,153 @@ class ReleasedHistoriesTest {
                 case 20, 21, 22 -> settleWithOptions();
                 default -> anyCommand();
             };
+        }
+
+        private Command level8Command() {
+            String queue = queue();
+            return switch (random.nextInt(60)) {
+                case 0, 1, 2, 3, 4, 5 -> leaseInOrder(queue);
+                case 6, 7, 8 -> sendGroups(queue);
+                case 9, 10, 11 -> settleAsSqs();
+                case 12, 13, 14 -> rejectRun();
+                case 15 ->
+                    new ShortenDelays(
+                            queue,
+                            random.nextInt(3_000),
+                            random.nextInt(20 * size),
+                            random.nextInt(400 * size),
+                            state.appliedIndex() - random.nextInt(2) * state.appliedIndex() / 50);
+                case 16 ->
+                    new ExtendExpiry(queue, random.nextInt(30_000), random.nextInt(4) * 20_000L, random.nextInt(size));
+                case 17 -> redrive(queue);
+                case 18, 19 -> startRedrive(queue);
+                case 20, 21, 22, 23 -> redriveStep();
+                case 24 ->
+                    random.nextBoolean()
+                            ? new CancelRedrive(queue, 1 + random.nextInt(3))
+                            : new Command.Configure(queue, Map.of(Setting.PIPELINED_RECEIVES, random.nextLong(2)));
+                default -> level7Command();
+            };
+        }
+
+        private Command leaseInOrder(String queue) {
+            int runLength = random.nextInt(5);
+            return new DeliveryCommand.Lease(
+                    queue,
+                    1 + random.nextInt(size),
+                    0,
+                    random.nextInt(3) * 2_000L,
+                    7,
+                    null,
+                    true,
+                    random.nextInt(2) * time,
+                    runLength == 0 || random.nextBoolean(),
+                    new DeliveryCommand.Pipelining(runLength, runLength > 0 && random.nextBoolean()));
+        }
+
+        /** Sends few groups, which form runs; messages with what remains of a queue's TTL; and retries with other traces. */
+        private Command sendGroups(String queue) {
+            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            for (int i = random.nextInt(Math.min(size, 20)); i >= 0; i--) {
+                boolean keyed = random.nextInt(5) == 0;
+                Map<String, String> headers = keyed
+                        ? Map.of(ReservedHeaders.REQUEST_TRACE, "t" + random.nextInt(9))
+                        : Map.of(ReservedHeaders.GROUP, "g" + random.nextInt(2));
+                boolean ttlFromQueue = !keyed && random.nextInt(4) == 0;
+                all.add(new SendingCommand.OutgoingMessage(
+                        message(keyed ? "traced" + random.nextInt(size) : null).withHeaders(headers),
+                        -1,
+                        ttlFromQueue ? 9_000 : -1,
+                        new Scheduling(0, Scheduling.OnName.UNNAMED, false, ttlFromQueue)));
+            }
+            return new SendingCommand.SendEach(queue, all, new SendingCommand.SendMode(false, false, null));
+        }
+
+        private Command settleAsSqs() {
+            if (leased.isEmpty()) {
+                return new DeliveryCommand.PassTime("q0");
+            }
+            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
+            String queue = queueOf(run.queueUid(), "q0");
+            var deliveries =
+                    List.of(new DeliveryCommand.Delivery(run.firstId() + random.nextInt(run.count()), run.entry()));
+            return random.nextInt(3) == 0
+                    ? new DeliveryCommand.AckLeased(queue, run.queueUid(), deliveries)
+                    : new DeliveryCommand.SettleAnyDelivery(
+                            queue,
+                            run.queueUid(),
+                            deliveries,
+                            random.nextBoolean() ? DeliveryCommand.SettleAnyDelivery.ACK : random.nextInt(3) * 1_500L);
+        }
+
+        /** Supplies the redrives with dead letters. */
+        private Command rejectRun() {
+            if (leased.isEmpty()) {
+                return new DeliveryCommand.PassTime("q0");
+            }
+            Result.Leased run = leased.getLast();
+            List<DeliveryCommand.Delivery> deliveries = new ArrayList<>();
+            for (int i = 0; i < Math.min(run.count(), 20); i++) {
+                deliveries.add(new DeliveryCommand.Delivery(run.firstId() + i, run.entry()));
+            }
+            return new DeliveryCommand.Nack(
+                    queueOf(run.queueUid(), "q0"),
+                    run.queueUid(),
+                    deliveries,
+                    DeliveryCommand.NackType.REJECT,
+                    -1,
+                    null);
+        }
+
+        private String otherQueue(String queue) {
+            String other = queue();
+            return other.equals(queue) ? otherQueue(queue) : other;
+        }
+
+        private Command redrive(String queue) {
+            boolean dead = random.nextBoolean();
+            Set<StoredState> states = dead
+                    ? EnumSet.of(StoredState.FAILED, StoredState.REJECTED)
+                    : EnumSet.of(StoredState.READY, StoredState.DELAYED);
+            List<DeliveryCommand.Rewritten> messages = state.messages(queue, states, 0, 3).stream()
+                    .map(item -> new DeliveryCommand.Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
+                    .toList();
+            return messages.isEmpty()
+                    ? new DeliveryCommand.PassTime(queue)
+                    : new Redrive(queue, state.stats(queue).uid(), dead, otherQueue(queue), messages);
+        }
+
+        private Command startRedrive(String queue) {
+            String other = otherQueue(queue);
+            int rate = random.nextInt(2) * random.nextInt(5 * size);
+            List<Long> all = List.of();
+            return switch (random.nextInt(5)) {
+                case 0 -> new StartRedrive(queue, true, null, false, List.of(other), all, null, rate, time);
+                case 1 -> new StartRedrive(queue, true, other, true, List.of(queue), all, null, rate, time);
+                case 2 ->
+                    new StartRedrive(queue, false, queue, random.nextBoolean(), List.of(other), all, null, rate, time);
+                case 3 -> {
+                    List<Long> ids = List.of(idIn(queue, StoredState.FAILED, StoredState.REJECTED));
+                    yield new StartRedrive(queue, true, null, true, List.of(queue), ids, null, rate, time);
+                }
+                default -> new StartRedrive(queue, true, null, true, List.of(queue), all, null, rate, time);
+            };
+        }
+
+        private Command redriveStep() {
+            RedrivePage page = state.findRedrivePage(random.nextInt(9), time, 1 + random.nextInt(Math.min(size, 100)));
+            if (page == null) {
+                return rejectRun();
+            }
+            RedriveStep step = page.mayMove() && random.nextInt(8) == 0
+                    ? page.stall(random.nextBoolean() ? RedriveStep.Shortage.DISK : RedriveStep.Shortage.HEAP)
+                    : page.prepare((bodyQueue, body) -> message(null).withHeaders(origin()));
+            return step == null ? rejectRun() : step;
+        }
+
+        private Map<String, String> origin() {
+            String source = queue();
+            return Map.of(ReservedHeaders.ORIGIN, source + " 1 1 " + source);
         }
 
         private String name() {

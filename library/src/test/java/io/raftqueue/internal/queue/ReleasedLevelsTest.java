@@ -17,25 +17,37 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 class ReleasedLevelsTest {
-    private static final int RELEASED = CommandCodec.LEVEL_7;
+    private static final int RELEASED = CommandCodec.LEVEL_8;
     private static final String ADVICE =
             "levels up to " + RELEASED + " are released: anything new or changed belongs to level " + (RELEASED + 1);
 
     /** The released levels at which each rule holds. */
     private static final Map<String, String> RULES = Map.ofEntries(
-            Map.entry("groups", "5 6 7"),
-            Map.entry("purgesTakenMessages", "5 6 7"),
-            Map.entry("checksTimes", "6 7"),
-            Map.entry("usesRuns", "6 7"),
-            Map.entry("rewritesInPlace", "6 7"),
-            Map.entry("sharesBucketBudget", "6 7"),
-            Map.entry("keysStayExpired", "6 7"),
-            Map.entry("reportsRefusedPosition", "6 7"),
+            Map.entry("groups", "5 6 7 8"),
+            Map.entry("purgesTakenMessages", "5 6 7 8"),
+            Map.entry("checksTimes", "6 7 8"),
+            Map.entry("usesRuns", "6 7 8"),
+            Map.entry("rewritesInPlace", "6 7 8"),
+            Map.entry("sharesBucketBudget", "6 7 8"),
+            Map.entry("keysStayExpired", "6 7 8"),
+            Map.entry("reportsRefusedPosition", "6 7 8"),
             Map.entry("fingerprintsTraceHeaders", "1 5"),
-            Map.entry("recordsFailures", "7"),
-            Map.entry("findsQuotedKeys", "7"),
-            Map.entry("hasPrioritiesAndNames", "7"),
-            Map.entry("recordsCreation", "7"));
+            Map.entry("recordsFailures", "7 8"),
+            Map.entry("findsQuotedKeys", "7 8"),
+            Map.entry("hasPrioritiesAndNames", "7 8"),
+            Map.entry("recordsCreation", "7 8"),
+            Map.entry("isolatesQueues", "8"),
+            Map.entry("purgesInSteps", "8"),
+            Map.entry("allowsMoreQueues", "8"),
+            Map.entry("keepsOnlyDeliverable", "8"),
+            Map.entry("carriesRateCredit", "8"),
+            Map.entry("recordsRequeues", "8"),
+            Map.entry("purgesFifoKeys", "8"),
+            Map.entry("recordsEndings", "8"),
+            Map.entry("saltsMessageIds", "8"),
+            Map.entry("ignoresRequestTrace", "8"),
+            Map.entry("movesGroupsInOrder", "8"),
+            Map.entry("mixesInstantLeases", "8"));
 
     @Test
     void commandsAreFrozen() {
@@ -47,10 +59,16 @@ class ReleasedLevelsTest {
         assertThat(tagsByLevel)
                 .as(ADVICE)
                 .isEqualTo(Map.of(
-                        1, "1 2 3 4 5 6",
-                        5, "7 8 9 10 11 12 13 14 15 16 17 18 19 20 21",
-                        6, "22 23 24",
-                        7, "25 26 27 28 29 30 31 32 33 34 35"));
+                        1,
+                        "1 2 3 4 5 6",
+                        5,
+                        "7 8 9 10 11 12 13 14 15 16 17 18 19 20 21",
+                        6,
+                        "22 23 24",
+                        7,
+                        "25 26 27 28 29 30 31 32 33 34 35",
+                        8,
+                        "36 37 38 39 40 41 42 43 44"));
     }
 
     @Test
@@ -81,7 +99,8 @@ class ReleasedLevelsTest {
                         "13 at level 7: 0 to 1000000, initially 0",
                         "14 at level 7: 1 to 86400000, initially 1000",
                         "15 at level 7: 0 to 2147483647, initially 0",
-                        "16 at level 7: 0 to 1, initially 0");
+                        "16 at level 7: 0 to 1, initially 0",
+                        "17 at level 8: 0 to 1, initially 0");
     }
 
     @Test
@@ -90,7 +109,7 @@ class ReleasedLevelsTest {
         for (RecordComponent rule : Rules.class.getRecordComponents()) {
             if (RULES.containsKey(rule.getName())) {
                 var levels = new StringBuilder();
-                for (int level : List.of(1, 5, 6, 7)) {
+                for (int level : List.of(1, 5, 6, 7, 8)) {
                     levels.append(valueAt(level, rule).equals(true) ? level + " " : "");
                 }
                 released.put(rule.getName(), levels.toString().strip());
@@ -101,7 +120,10 @@ class ReleasedLevelsTest {
             }
         }
         assertThat(released).as(ADVICE).isEqualTo(RULES);
-        assertThat(Rules.of(RELEASED).limits())
+        assertThat(Rules.of(CommandCodec.LEVEL_8).limits())
+                .as(ADVICE)
+                .isEqualTo(new Rules.Limits(2_000, 1_000, 1_000, 5_000, 65_536, 250_000));
+        assertThat(Rules.of(CommandCodec.LEVEL_7).limits())
                 .as(ADVICE)
                 .isEqualTo(new Rules.Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000));
     }
