@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Records what a release stores, and how it answers requests about that data: record.py QUEUE.JAR COMMIT
 
-Writes COMMIT-log.zip, -snapshot.zip, .backup, -export.jsonl, -access.txt, -sqs.env and -*-responses.jsonl beside this file.
+Writes COMMIT-*.zip, .backup, -export.jsonl, -access.txt, -sqs.env and -*-responses.jsonl beside this file. It reads
+COMMIT-stack.xml, a JGroups stack that uses only the node's Raft address.
 Before you record a release, add its new kinds of state to fill(), and requests that reveal them to checks().
 
 It needs Java and libfaketime. The data is written with a clock in the future. A cluster's clock never runs backwards, so the
@@ -57,12 +58,22 @@ def sqs(action, name=None, invocation=None, **body):
     return rest("POST /", body, X_Amz_Target="AmazonSQS." + action, Content_Type="application/x-amz-json-1.0", **headers)
 
 
+def awaited(request, ready):
+    """Marks a request about work in the background. It is repeated until its response is ready, or is the recorded one."""
+    return request | {"awaited": True, "ready": ready}
+
+
 class Node:
     def __init__(self, port):
         self.port = port
         self.server = f"--server=localhost:{port}"
 
     def ask(self, request):
+        if "ready" in request:
+            wait_until(lambda: request["ready"](self.ask_once(request)[1]))
+        return self.ask_once(request)
+
+    def ask_once(self, request):
         with contextlib.closing(http.client.HTTPConnection("localhost", self.port, timeout=60)) as connection:
             connection.request(*request["request"].split(" "), request["body"].encode(), request["headers"])
             response = connection.getresponse()
@@ -89,10 +100,10 @@ def wait_until(condition):
 
 
 @contextlib.contextmanager
-def running(directory, days=0):
+def running(directory, days=0, options=()):
     node = Node(free_port())
     flags = ["-leader", "-id=node01", f"-dir={directory}", f"-raddr=localhost:{free_port()}", f"-haddr=localhost:{node.port}"]
-    process = subprocess.Popen(java(days) + flags, stdout=subprocess.PIPE, start_new_session=True)
+    process = subprocess.Popen(java(days) + flags + list(options), stdout=subprocess.PIPE, start_new_session=True)
     try:
         wait_until(node.is_ready)
         yield node
@@ -114,8 +125,114 @@ RETRIED = sqs(
 DEDUPLICATED = sqs("SendMessage", "steps.fifo", MessageBody="a1", MessageGroupId="a", MessageDeduplicationId="step-1")
 
 
+def redrives(name, state):
+    return awaited(rest(f"GET /queues/{name}/redrives"), lambda body: body["redrives"][0]["state"] == state)
+
+
+def arn(name):
+    return "arn:aws:sqs:us-east-1:000000000000:" + name
+
+
+def kill_all(node, name, payloads, reason):
+    """Sends up to 100 messages and makes them dead letters."""
+    node.do(rest(f"POST /queues/{name}/messages:batch", payloads))
+    for message in node.do(rest(f"POST /queues/{name}/lease?max=100&lease=1h"))["messages"]:
+        node.do(rest(f"POST /queues/{name}/deliveries/{message['receipt']}/reject?reason={reason}"))
+
+
+def fill_level_8(node):
+    """Creates the state that level 8 added. Returns the requests that reveal it."""
+    do = node.do
+
+    def lease(name, options):
+        messages = do(rest(f"POST /queues/{name}/lease?wait=20s&{options}"))["messages"]
+        return [f"POST /queues/{name}/deliveries/{message['receipt']}/" for message in messages]
+
+    # Runs: of two groups, and of messages without a group
+    do(rest("PUT /queues/runs", {"retryDelay": "0s"}))
+    do(rest("POST /queues/runs/messages:batch", {"messages": [
+        {"payload": f"{group}{number}", "group": group} for group in "ab" for number in (1, 2, 3)]}))
+    grouped = lease("runs", "max=6&lease=12h&pipelined=true")
+    assert len(grouped) == 6
+    do(rest(grouped[0] + "ack"))
+    do(rest("PUT /queues/sequence", {"retryDelay": "1h", "maxRetryDelay": "1h"}))
+    do(rest("POST /queues/sequence/messages:batch", [1, 2, 3, 4]))
+    sequence = lease("sequence", "max=3&lease=12h&pipelined=true")
+
+    # A lease that expired, and a delivery that was released
+    do(rest("PUT /queues/endings", {"retryDelay": "0s"}))
+    do(rest("POST /queues/endings/messages:batch", ["released", "expired"]))
+    released = lease("endings", "lease=1h")[0]
+    lease("endings", "lease=1s")
+    do(rest(released + "release"))
+    wait_until(lambda: do(rest("GET /queues/endings"))["leased"] == 0)
+
+    # A longer time to live for the messages that have the queue's, and a purge
+    do(rest("PUT /queues/extended", {"timeToLive": "100d"}))
+    do(rest("POST /queues/extended/messages", "from the queue"))
+    do(rest("POST /queues/extended/messages?ttl=50d", "its own"))
+    do(rest("PUT /queues/extended?extendWaiting=true", {"timeToLive": "200d"}))
+    do(rest("POST /queues/purged/messages:batch", {"messages": [{"payload": n, "priority": n % 3} for n in range(9)]}))
+    do(rest("DELETE /queues/purged/messages"))
+
+    # Redrives: one that is completed, one that was cancelled, and one that waits for capacity in its target
+    kill_all(node, "refunds", ["fixed"], "bank+closed")
+    do(rest("POST /queues/refunds/redrives?all=true"))
+    do(redrives("refunds", "completed"))
+    do(rest("POST /queues/refunds/receive"))
+    do(rest("PUT /queues/refunds-v2", {"maxMessages": 2}))
+    kill_all(node, "refunds", [f"R-{number}" for number in range(1, 7)], "no+account")
+    cancelled = do(rest("POST /queues/refunds/redrives?ids=2,3,4&to=refunds-v2"))["id"]
+    do(redrives("refunds", "waiting"))
+    do(rest(f"POST /queues/refunds/redrives/{cancelled}/cancel"))
+    do(rest("POST /queues/refunds-v2/receive"))
+    error = do(rest("GET /queues/refunds/errors"))["errors"][0]["id"]
+    do(rest(f"POST /queues/refunds/redrives?error={error}&to=refunds-v2&rate=1000"))
+    wait_until(lambda: do(rest("GET /queues/refunds-v2"))["depth"] == 2)
+    do(redrives("refunds", "waiting"))
+
+    # SQS: a move task that waits, a delete by an earlier delivery, and a FIFO queue that returns a run
+    do(rest("PUT /queues/claims-dead", {}))
+    do(rest("PUT /queues/claims", {"deadLetterQueue": "claims-dead"}))
+    kill_all(node, "claims", ["C-1", "C-2", "C-3"], "too+late")
+    wait_until(lambda: do(rest("GET /queues/claims-dead"))["depth"] == 3)
+    do(rest("PUT /queues/claims", {"maxMessages": 1}))
+    do(sqs("StartMessageMoveTask", SourceArn=arn("claims-dead")))
+    do(redrives("claims-dead", "waiting"))
+    do(sqs("CreateQueue", QueueName="slow"))
+    do(sqs("SendMessage", "slow", MessageBody="received twice"))
+    earlier = do(sqs("ReceiveMessage", "slow", VisibilityTimeout=0))["Messages"][0]["ReceiptHandle"]
+    do(sqs("ReceiveMessage", "slow", VisibilityTimeout=40000))
+    do(sqs("CreateQueue", QueueName="runs.fifo", Attributes={"FifoQueue": "true", "ContentBasedDeduplication": "true"}))
+    for body in ("a1", "a2", "a3"):
+        do(sqs("SendMessage", "runs.fifo", MessageBody=body, MessageGroupId="a"))
+    run = do(sqs("ReceiveMessage", "runs.fifo", MaxNumberOfMessages=2, VisibilityTimeout=40000))["Messages"]
+    assert len(run) == 2
+
+    return [
+        rest("POST /queues/runs/lease?max=10&pipelined=true"),
+        rest(grouped[1] + "nack"), rest(grouped[2] + "ack"), rest(grouped[3] + "ack"),
+        rest("POST /queues/runs/lease?max=10&lease=1h&pipelined=true"),
+        rest(sequence[0] + "nack"), rest(sequence[1] + "ack"),
+        rest("POST /queues/sequence/lease?max=10&lease=1h&pipelined=true"),
+        *[rest("POST /queues/endings/lease?lease=1h") for _ in range(2)],
+        rest("GET /queues/refunds/redrives"),
+        rest("PUT /queues/refunds-v2", {"maxMessages": 0}),
+        redrives("refunds", "completed"),
+        rest("POST /queues/refunds-v2/receive?max=10"),
+        sqs("ListMessageMoveTasks", SourceArn=arn("claims-dead")),
+        rest("PUT /queues/claims", {"maxMessages": 0}),
+        redrives("claims-dead", "completed"),
+        rest("POST /queues/claims/receive?max=10"),
+        sqs("DeleteMessage", "slow", ReceiptHandle=earlier),
+        rest("GET /queues/slow"),
+        sqs("ReceiveMessage", "runs.fifo"),
+        *[sqs("DeleteMessage", "runs.fifo", ReceiptHandle=message["ReceiptHandle"]) for message in run],
+        sqs("ReceiveMessage", "runs.fifo", MaxNumberOfMessages=10)]
+
+
 def fill(node):
-    """Creates every kind of state. Returns the requests that settle, or settled, its deliveries."""
+    """Creates every kind of state. Returns the requests that settle, or settled, its deliveries, and that continue its work."""
     do = node.do
 
     def send(name, payload, options=""):
@@ -179,7 +296,7 @@ def fill(node):
 
     # SQS: labels, retry IDs, first receive times, exact and instant leases, and FIFO queues
     do(sqs("CreateQueue", QueueName="events-dead"))
-    redrive = {"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:events-dead", "maxReceiveCount": 5}
+    redrive = {"deadLetterTargetArn": arn("events-dead"), "maxReceiveCount": 5}
     do(sqs("CreateQueue", QueueName="events", tags={"team": "shop"}, Attributes={
         "ReceiveMessageWaitTimeSeconds": "1", "MaximumMessageSize": "2048", "RedrivePolicy": json.dumps(redrive)}))
     do(sqs("SendMessage", "events", MessageBody="in flight"))
@@ -193,7 +310,7 @@ def fill(node):
     do(sqs("SendMessage", "steps.fifo", MessageBody="b1", MessageGroupId="b"))
     do(sqs("SetQueueAttributes", "steps.fifo", Attributes={"DelaySeconds": "900"}))
     do(sqs("SendMessage", "steps.fifo", MessageBody="c1", MessageGroupId="c"))
-    return [acked, rest(held + "ack"), sqs("DeleteMessage", "events", ReceiptHandle=handle)]
+    return [acked, rest(held + "ack"), sqs("DeleteMessage", "events", ReceiptHandle=handle), *fill_level_8(node)]
 
 
 def listings(queues):
@@ -228,25 +345,28 @@ def checks(queues, settlements):
 def common(first, second):
     """Returns the fields that two responses share. The others depend on the time or on the address."""
     if isinstance(first, dict):
+        unstable = UNSTABLE | {"reason"} if "redriven" in first else UNSTABLE  # a redrive's reason is free text
         return {name: common(value, second[name]) for name, value in first.items()
-                if name not in UNSTABLE and (isinstance(value, (dict, list)) or value == second[name])}
+                if name not in unstable and (isinstance(value, (dict, list)) or value == second[name])}
     if isinstance(first, list):
         return [common(*pair) for pair in zip(first, second, strict=True)]
     assert first == second, (first, second)
     return first
 
 
-def record(name, requests, directories, prepare=lambda node, days: None):
+def record(name, requests, directories, prepare=lambda node, days: None, options=()):
     """Asks two nodes, on different days, and writes what they agree on."""
     answers = []
     for directory, days in zip(directories, (0, 400)):
-        with running(directory, days) as node:
+        with running(directory, days, options) as node:
             prepare(node, days)
             answers.append([node.ask(request) for request in requests])
     with open(f"{OUT}-{name}-responses.jsonl", "w") as out:
         for request, first, second in zip(requests, *answers):
             assert first[0] == second[0], (request, first, second)
-            print(json.dumps(request | {"status": first[0], "response": common(first[1], second[1])}, separators=",:"), file=out)
+            exchange = request | {"status": first[0], "response": common(first[1], second[1])}
+            exchange.pop("ready", None)
+            print(json.dumps(exchange, separators=",:"), file=out)
 
 
 def archive(directory):
@@ -255,27 +375,58 @@ def archive(directory):
             out.write(file, file.name)
 
 
-with tempfile.TemporaryDirectory() as temporary:
-    os.chdir(temporary)
-    with running("log", FUTURE_DAYS) as node:
+def record_directories(prefix="", *options):
+    """Records a directory with only a log, and a copy with a snapshot. Returns their queues and the requests that check them."""
+    log, snapshot = prefix + "log", prefix + "snapshot"
+    with running(log, FUTURE_DAYS, options) as node:
         settlements = fill(node)
         queues = [each["name"] for each in node.do(rest("GET /queues"))["queues"]]
-    assert not list(Path("log").glob("*.snap"))
-    shutil.copytree("log", "snapshot")
-    with running("snapshot", FUTURE_DAYS) as node:
+    assert not list(Path(log).glob("*.snap"))
+    shutil.copytree(log, snapshot)
+    with running(snapshot, FUTURE_DAYS, options) as node:
         node.do(rest("POST /snapshot"))
-        queue("backup", "all.backup", node.server)
+        queue("backup", prefix + "all.backup", node.server)
+    archive(log)
+    archive(snapshot)
+    copies = [shutil.copytree(directory, directory + "-copy") for directory in (log, snapshot)]
+    record(prefix + "directory", checks(queues, settlements), copies, options=options)
+    return queues, checks(queues, settlements)
+
+
+def record_running_redrive():
+    """Stops a node during a redrive. Its snapshot has the first steps, and its log some more."""
+    with running("redrive", FUTURE_DAYS) as node:
+        def redriven():
+            return node.do(rest("GET /queues/orders/redrives"))["redrives"][0]["redriven"]
+
+        for first in (1, 101):
+            kill_all(node, "orders", list(range(first, first + 100)), "broken")
+        node.do(rest("PUT /queues/orders-v2", {}))
+        node.do(rest("POST /queues/orders/redrives?all=true&to=orders-v2&rate=100"))
+        wait_until(lambda: redriven() >= 20)
+        node.do(rest("POST /snapshot"))
+        in_snapshot = redriven()
+        wait_until(lambda: redriven() > in_snapshot)
+    archive("redrive")
+    moved = queue("export", "redrive", days=FUTURE_DAYS).count(b'"orders-v2"')
+    assert in_snapshot < moved < 180, f"the redrive was at {moved} of 200 when the node stopped: try again"
+
+
+with tempfile.TemporaryDirectory() as temporary:
+    os.chdir(temporary)
+    queues, requests = record_directories()
     shutil.copyfile("all.backup", OUT + ".backup")
-    archive("log")
-    archive("snapshot")
     export = queue("export", "snapshot", "--settings", days=FUTURE_DAYS)
     Path(OUT + "-export.jsonl").write_bytes(export)
     Path(OUT + "-sqs.env").write_bytes(queue("token", "shop", "send,receive", "orders*", "--sqs"))
     shutil.copyfile("access.txt", OUT + "-access.txt")
 
-    record("directory", checks(queues, settlements), ["log", "snapshot"])
     for restored in ("restored1", "restored2"):
         queue("restore", "all.backup", restored)
-    record("backup", checks(queues, settlements), ["restored1", "restored2"])
+    record("backup", requests, ["restored1", "restored2"])
     record("import", listings(queues + ["orders.dead"]), ["imported1", "imported2"],
            lambda node, days: queue("import", "--settings", node.server, days=days, input=export))
+
+    record_directories("jgroups-raft-", "-engine=jgroups-raft")
+    record_directories("own-stack-", f"-jgroups-stack={OUT}-stack.xml")
+    record_running_redrive()

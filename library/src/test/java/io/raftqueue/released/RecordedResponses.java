@@ -1,6 +1,7 @@
 package io.raftqueue.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,10 +14,14 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Repeats the requests that {@code record.py} sent to a release, and compares the responses. New fields are allowed. */
+/**
+ * Repeats the requests that {@code record.py} sent to a release, and compares the responses. New fields are allowed. An
+ * "awaited" request observes work in the background, and is repeated until it gets the recorded response.
+ */
 public final class RecordedResponses {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -31,16 +36,31 @@ public final class RecordedResponses {
         List<String> differences = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {
             JsonNode exchange = JSON.readTree(lines.get(i));
-            HttpResponse<String> response = client.send(request(exchange, address), BodyHandlers.ofString());
             String where = "line " + (i + 1) + ", " + exchange.path("request").asText() + ": ";
-            if (response.statusCode() != exchange.path("status").asInt()) {
-                differences.add(where + "expected " + exchange.path("status") + ", got " + response.statusCode() + " "
-                        + response.body());
-            } else if (!exchange.path("response").isNull()) {
-                compare(exchange.path("response"), JSON.readTree(response.body()), where, differences);
+            if (exchange.path("awaited").asBoolean()) {
+                await().atMost(Duration.ofMinutes(1))
+                        .pollInterval(Duration.ofMillis(20))
+                        .untilAsserted(() -> assertThat(differences(client, address, exchange, where))
+                                .as("differences from %s", recorded)
+                                .isEmpty());
+            } else {
+                differences.addAll(differences(client, address, exchange, where));
             }
         }
         assertThat(differences).as("differences from %s", recorded).isEmpty();
+    }
+
+    private static List<String> differences(HttpClient client, String address, JsonNode exchange, String where)
+            throws IOException, InterruptedException {
+        List<String> differences = new ArrayList<>();
+        HttpResponse<String> response = client.send(request(exchange, address), BodyHandlers.ofString());
+        if (response.statusCode() != exchange.path("status").asInt()) {
+            differences.add(where + "expected " + exchange.path("status") + ", got " + response.statusCode() + " "
+                    + response.body());
+        } else if (!exchange.path("response").isNull()) {
+            compare(exchange.path("response"), JSON.readTree(response.body()), where, differences);
+        }
+        return differences;
     }
 
     private static HttpRequest request(JsonNode exchange, String address) {

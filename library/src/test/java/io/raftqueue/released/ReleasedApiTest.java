@@ -30,7 +30,7 @@ class ReleasedApiTest {
     }
 
     static List<String> releases() {
-        return List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7");
+        return List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7", "2b8e069f");
     }
 
     @ParameterizedTest

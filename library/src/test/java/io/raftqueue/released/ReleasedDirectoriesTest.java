@@ -2,8 +2,11 @@ package io.raftqueue.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.DeadLetters;
 import io.raftqueue.Delivery;
+import io.raftqueue.Engine;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.Message;
 import io.raftqueue.MessageState;
@@ -12,7 +15,9 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
@@ -31,6 +36,7 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -44,10 +50,14 @@ class ReleasedDirectoriesTest {
     private Path directory;
 
     private RaftNode open(String recorded) throws Exception {
+        return open(recorded, RaftNode.builder());
+    }
+
+    private RaftNode open(String recorded, RaftNodeBuilder builder) throws Exception {
         try (InputStream in = resource(recorded + ".zip")) {
             unpack(new ZipInputStream(in));
         }
-        return start();
+        return start(builder);
     }
 
     private InputStream resource(String name) {
@@ -55,8 +65,11 @@ class ReleasedDirectoriesTest {
     }
 
     private RaftNode start() throws InterruptedException {
-        RaftNode node = RaftNode.builder()
-                .id("node01")
+        return start(RaftNode.builder());
+    }
+
+    private RaftNode start(RaftNodeBuilder builder) throws InterruptedException {
+        RaftNode node = builder.id("node01")
                 .raftAddress("localhost:" + FreePorts.of(1).get(0))
                 .directory(directory)
                 .start();
@@ -192,6 +205,64 @@ class ReleasedDirectoriesTest {
         }
         try (RaftNode node = start()) {
             assertResponses("740f17c7-backup-responses.jsonl", node);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2b8e069f-log", "2b8e069f-snapshot"})
+    void theFifthRelease(String recorded) throws Exception {
+        try (RaftNode node = open(recorded)) {
+            assertResponses("2b8e069f-directory-responses.jsonl", node);
+        }
+    }
+
+    /** The directory has format 3. It remembers its engine, so the option may be left out. */
+    @ParameterizedTest
+    @CsvSource({"2b8e069f-jgroups-raft-log, true", "2b8e069f-jgroups-raft-snapshot, false"})
+    void theFifthReleaseOnTheShippedStack(String recorded, boolean namesEngine) throws Exception {
+        RaftNodeBuilder builder = RaftNode.builder();
+        try (RaftNode node = open(recorded, namesEngine ? builder.engine(Engine.JGROUPS_RAFT) : builder)) {
+            assertResponses("2b8e069f-jgroups-raft-directory-responses.jsonl", node);
+        }
+    }
+
+    /** The directory has format 4. */
+    @ParameterizedTest
+    @ValueSource(strings = {"2b8e069f-own-stack-log", "2b8e069f-own-stack-snapshot"})
+    void theFifthReleaseOnAnOwnStack(String recorded) throws Exception {
+        try (RaftNode node = open(recorded, RaftNode.builder().jgroupsStack("released/2b8e069f-stack.xml"))) {
+            assertResponses("2b8e069f-own-stack-directory-responses.jsonl", node);
+        }
+    }
+
+    @Test
+    void aBackupOfTheFifthRelease() throws Exception {
+        try (InputStream backup = resource("2b8e069f.backup")) {
+            NodeDirectory.at(directory).restore(backup);
+        }
+        try (RaftNode node = start()) {
+            assertResponses("2b8e069f-backup-responses.jsonl", node);
+        }
+    }
+
+    /** The node was stopped while it moved 200 dead letters. The snapshot has the first steps, and the log some more. */
+    @Test
+    void aRunningRedriveOfTheFifthReleaseContinuesToItsEnd() throws Exception {
+        try (RaftNode node = open("2b8e069f-redrive")) {
+            DeadLetters<Integer> dead = node.queue("orders", Integer.class).deadLetters();
+
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> dead.redrives().get(0).state() == RedriveStatus.State.COMPLETED);
+
+            assertThat(dead.redrives())
+                    .singleElement()
+                    .satisfies(redrive -> assertThat(
+                                    List.of(redrive.total(), redrive.examined(), redrive.redriven(), redrive.skipped()))
+                            .containsExactly(200L, 200L, 200L, 0L));
+            assertThat(dead.browse(1)).isEmpty();
+            assertThat(takeAll(node.queue("orders-v2", Integer.class)))
+                    .extracting(Message::payload)
+                    .isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
         }
     }
 

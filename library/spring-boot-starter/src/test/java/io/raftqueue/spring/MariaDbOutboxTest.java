@@ -44,4 +44,13 @@ class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
     void anApplicationStartsWithoutThePrivilegeToCreateTheTable() {
         super.anApplicationStartsWithoutThePrivilegeToCreateTheTable();
     }
+
+    /** The statements recreate the table that the release created and filled on MariaDB. */
+    @Test
+    @Tag("gate")
+    void rowsThatAReleaseLeftInItsOutboxAreRelayed() throws Exception {
+        ReleasedStarterTest.recorded("2b8e069f", "outbox-mariadb.sql").forEach(jdbc::execute);
+
+        ReleasedStarterTest.assertRecordedRowsAreRelayed(applications, dataSource);
+    }
 }

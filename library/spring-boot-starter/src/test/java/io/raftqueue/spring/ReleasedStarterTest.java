@@ -8,37 +8,60 @@ import io.raftqueue.MessageState;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RateLimit;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
+import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** An application written for the starter of release 740f17c7 keeps its code, its properties and its outbox. */
+/** An application written for the starter of a release keeps its code, its properties, its outbox and its jobs. */
 class ReleasedStarterTest {
     private static final Path RECORDED = Path.of("../src/test/resources/released");
+
+    /** The release sent the ticks up to 09:00:25 and, after an outage, those of the minute before 10:00:25. It ran one. */
+    private static final List<Instant> WAITING_TICKS =
+            ticks("09:00:20", "09:59:30", "09:59:40", "09:59:50", "10:00:00", "10:00:10", "10:00:20");
+
+    @TempDir
+    private Path directory;
 
     @RegisterExtension
     final Applications applications = new Applications();
 
-    private static List<String> recorded(String name) throws IOException {
-        return Files.readAllLines(RECORDED.resolve("740f17c7-" + name));
+    static List<String> releases() {
+        return List.of("740f17c7", "2b8e069f");
     }
 
-    @Test
-    void releasedApiIsUnchanged() throws Exception {
-        List<String> released = recorded("starter-api.txt");
+    static List<String> recorded(String release, String name) throws IOException {
+        return Files.readAllLines(RECORDED.resolve(release + "-" + name));
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void releasedApiIsUnchanged(String release) throws Exception {
+        List<String> released = recorded(release, "starter-api.txt");
         SortedSet<String> current = PublicApi.ofModule(QueueTemplate.class);
 
         assertThat(PublicApi.missing(released, current))
@@ -52,14 +75,16 @@ class ReleasedStarterTest {
                 .isEmpty();
     }
 
-    @Test
-    void releasedPropertiesKeepTheirTypesAndDefaults() throws IOException {
-        assertThat(StarterRecorder.properties()).containsAll(recorded("starter-properties.txt"));
+    @ParameterizedTest
+    @MethodSource("releases")
+    void releasedPropertiesKeepTheirTypesAndDefaults(String release) throws IOException {
+        assertThat(StarterRecorder.properties()).containsAll(recorded(release, "starter-properties.txt"));
     }
 
-    @Test
-    void releasedQueuePropertiesSetTheSameValues() throws IOException {
-        List<String> properties = new ArrayList<>(recorded("starter-queues.properties"));
+    @ParameterizedTest
+    @MethodSource("releases")
+    void releasedQueuePropertiesSetTheSameValues(String release) throws IOException {
+        List<String> properties = new ArrayList<>(recorded(release, "starter-queues.properties"));
         properties.add(Applications.TEMPORARY);
 
         QueueProvider queues =
@@ -85,14 +110,26 @@ class ReleasedStarterTest {
                 .filteredOn(queue -> queue.name().equals("orders"))
                 .singleElement()
                 .satisfies(orders -> assertThat(orders.settings()).isEqualTo(expected)));
+        if (properties.contains("raftqueue.queues.steps.pipelined-receives=true")) {
+            await().ignoreExceptions()
+                    .untilAsserted(
+                            () -> assertThat(queues.queue("steps", String.class).settings())
+                                    .containsEntry("pipelinedReceives", "true"));
+        }
     }
 
     /** The script is H2's dump of the table that the release created and filled. */
-    @Test
-    void rowsThatTheReleaseLeftInItsOutboxAreRelayed() throws Exception {
+    @ParameterizedTest
+    @MethodSource("releases")
+    void rowsThatTheReleaseLeftInItsOutboxAreRelayed(String release) throws Exception {
         DataSource database = StarterRecorder.newDatabase(applications);
+        new JdbcTemplate(database).execute(String.join("\n", recorded(release, "outbox.sql")));
+
+        assertRecordedRowsAreRelayed(applications, database);
+    }
+
+    static void assertRecordedRowsAreRelayed(Applications applications, DataSource database) throws Exception {
         var jdbc = new JdbcTemplate(database);
-        jdbc.execute(String.join("\n", recorded("outbox.sql")));
         assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM raftqueue_outbox", Integer.class))
                 .isEqualTo(11);
 
@@ -128,5 +165,78 @@ class ReleasedStarterTest {
                 .filteredOn(queue -> queue.name().equals("expiring"))
                 .extracting(QueueStats::expired)
                 .containsExactly(1L));
+    }
+
+    private static List<Instant> ticks(String... times) {
+        return Stream.of(times).map(StarterRecorder::at).toList();
+    }
+
+    private RaftNode openRecordedJob() throws Exception {
+        try (var in = new ZipInputStream(Files.newInputStream(RECORDED.resolve("2b8e069f-timer.zip")))) {
+            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                Files.copy(in, directory.resolve(entry.getName()));
+            }
+        }
+        return applications.closeLater(StarterRecorder.startNode(directory));
+    }
+
+    private static List<Instant> takeRuns(RaftNode node) throws InterruptedException {
+        RaftQueue<Instant> runs = node.queue(StarterRecorder.JOB, JobTimer.TICKS);
+        List<Instant> ticks = new ArrayList<>();
+        for (Instant tick = runs.poll(); tick != null; tick = runs.poll()) {
+            ticks.add(tick);
+        }
+        return ticks;
+    }
+
+    @Test
+    void aRecordedTimerContinuesWithoutALostOrRepeatedTick() throws Exception {
+        RaftNode node = openRecordedJob();
+        assertThat(node.queue("invoices.timer", PayloadCodec.string())
+                        .inspect(EnumSet.allOf(MessageState.class), 0, 10))
+                .as("the schedules that the instances announced")
+                .filteredOn(status -> status.message().name().startsWith("instance-"))
+                .extracting(status -> Schedule.parse(status.message().payload()).next(StarterRecorder.at("10:00:25")))
+                .containsOnly(StarterRecorder.at("10:00:30"));
+
+        StarterRecorder.step(node, "10:00:26");
+        assertThat(takeRuns(node)).isEqualTo(WAITING_TICKS);
+
+        StarterRecorder.step(node, "10:00:55");
+        assertThat(takeRuns(node)).isEqualTo(ticks("10:00:30", "10:00:40", "10:00:50"));
+
+        StarterRecorder.step(node, "09:00:45");
+        assertThat(takeRuns(node))
+                .as("if the outage was a clock that jumped, the corrected clock goes on with the skipped ticks")
+                .isEqualTo(ticks("09:00:30", "09:00:40"));
+    }
+
+    static class Billing {
+        final BlockingQueue<Instant> runs = new LinkedBlockingQueue<>();
+
+        @QueueScheduled(value = StarterRecorder.JOB, cron = StarterRecorder.CRON, zone = StarterRecorder.ZONE)
+        void bill(Instant tick) {
+            runs.add(tick);
+        }
+    }
+
+    @Test
+    void anApplicationRunsTheRecordedTicksAndTakesOverTheTimer() throws Exception {
+        RaftNode node = openRecordedJob();
+        Instant started = Instant.now();
+
+        BlockingQueue<Instant> runs = applications
+                .start(
+                        List.of(Billing.class, StarterOnly.class),
+                        context -> context.getBeanFactory().registerSingleton("node", node))
+                .getBean(Billing.class)
+                .runs;
+
+        for (Instant tick : WAITING_TICKS) {
+            assertThat(runs.take()).isEqualTo(tick);
+        }
+        Instant madeUp = runs.take();
+        assertThat(madeUp).as("the first tick of the last minute").isAfter(started.minus(TimerStep.CATCH_UP));
+        assertThat(runs.take()).isEqualTo(madeUp.plusSeconds(10));
     }
 }

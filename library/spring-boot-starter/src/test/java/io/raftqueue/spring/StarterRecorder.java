@@ -3,32 +3,49 @@ package io.raftqueue.spring;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftqueue.Delivery;
+import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.released.PublicApi;
+import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.spring.MySqlServer.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import javax.sql.DataSource;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.FileSystemUtils;
 
 /**
- * Records the API, the properties and an outbox table of the starter on the class path, for {@link ReleasedStarterTest}:
+ * Records the API, the properties, the outbox tables and a job timer of the starter on the class path, for {@link
+ * ReleasedStarterTest} and {@link MariaDbOutboxTest}. It needs MariaDB.
  * {@code java -cp TEST-CLASS-PATH io.raftqueue.spring.StarterRecorder library/src/test/resources/released/COMMIT}
  */
 final class StarterRecorder {
+    /** The queue and the schedule of the recorded job. */
+    static final String JOB = "invoices";
+
+    static final String CRON = "*/10 * * * * *";
+    static final String ZONE = "Europe/Berlin";
+
     private StarterRecorder() {}
 
     public static void main(String[] args) throws Exception {
@@ -36,10 +53,12 @@ final class StarterRecorder {
         Files.write(Path.of(args[0] + "-starter-properties.txt"), properties());
         var applications = new Applications();
         try {
-            Files.write(Path.of(args[0] + "-outbox.sql"), outbox(applications));
+            Files.write(Path.of(args[0] + "-outbox.sql"), h2Outbox(applications));
+            Files.write(Path.of(args[0] + "-outbox-mariadb.sql"), mariaDbOutbox(applications));
         } finally {
             applications.afterEach(null);
         }
+        timer(Path.of(args[0] + "-timer.zip"));
     }
 
     /** Returns the name, type and default value of each property. The contents of a map are checked by binding them. */
@@ -71,9 +90,33 @@ final class StarterRecorder {
                 property);
     }
 
-    /** Returns H2's dump of a table with a parked row, and with unsent rows that use every send option. */
-    private static List<String> outbox(Applications applications) {
+    private static List<String> h2Outbox(Applications applications) {
         DataSource database = newDatabase(applications);
+        fillOutbox(applications, database);
+        return new JdbcTemplate(database)
+                .queryForList("SCRIPT SIMPLE COLUMNS NOPASSWORDS NOSETTINGS", String.class).stream()
+                        .filter(statement -> !statement.startsWith("CREATE USER"))
+                        .toList();
+    }
+
+    /** Returns the statements that recreate the table and its rows, one per line. */
+    private static List<String> mariaDbOutbox(Applications applications) throws Exception {
+        JdbcTemplate jdbc =
+                applications.closeLater(new MySqlServer(Product.MARIADB)).admin();
+        fillOutbox(applications, jdbc.getDataSource());
+        List<String> statements = new ArrayList<>(jdbc.query(
+                "SHOW CREATE TABLE raftqueue_outbox",
+                (table, number) -> table.getString(2).replaceAll("\\s+", " ")));
+        statements.addAll(jdbc.queryForList("""
+                SELECT CONCAT('INSERT INTO raftqueue_outbox VALUES (', CONCAT_WS(', ', seq, QUOTE(id), QUOTE(queue),
+                    QUOTE(order_key), QUOTE(content_type), CONCAT('0x', HEX(payload)), QUOTE(options),
+                    QUOTE(created_at), QUOTE(error)), ')')
+                FROM raftqueue_outbox ORDER BY seq""", String.class));
+        return statements;
+    }
+
+    /** Leaves a parked row, and unsent rows that use every send option. */
+    private static void fillOutbox(Applications applications, DataSource database) {
         var jdbc = new JdbcTemplate(database);
         ApplicationContext context = start(applications, database, "raftqueue.queues.small.max-message-bytes=5B");
         var transactions = new TransactionTemplate(context.getBean(JdbcTransactionManager.class));
@@ -101,8 +144,53 @@ final class StarterRecorder {
             template.sendOnCommit("reminders", "ignored", none.name("r-17").keepExisting(true));
             template.sendOnCommit("expiring", "brief", none.timeToLive(Duration.ofMillis(1)));
         });
-        return jdbc.queryForList("SCRIPT SIMPLE COLUMNS NOPASSWORDS NOSETTINGS", String.class).stream()
-                .filter(statement -> !statement.startsWith("CREATE USER"))
-                .toList();
+    }
+
+    static RaftNode startNode(Path directory) throws InterruptedException {
+        RaftNode node = RaftNode.builder()
+                .id("node01")
+                .raftAddress("localhost:" + FreePorts.one())
+                .directory(directory)
+                .bootstrap()
+                .start();
+        node.awaitReady(Duration.ofMinutes(1));
+        return node;
+    }
+
+    /** Returns a time of the day on which the job was recorded. */
+    static Instant at(String time) {
+        return Instant.parse("2025-01-31T" + time + "Z");
+    }
+
+    /** Lets a new instance of the job, whose clock shows this time, handle the timer once. */
+    static void step(QueueProvider queues, String time) throws InterruptedException {
+        var timer = new JobTimer(queues, JOB, new Schedule(CRON, ZONE), InstantSource.fixed(at(time)));
+        timer.renew();
+        long id = timer.timers().find("timer").message().id();
+        timer.timers().release(id);
+        Delivery<String> delivery;
+        do {
+            delivery = timer.timers().lease(Duration.ofMinutes(1));
+            timer.handle(delivery);
+        } while (delivery.id() != id);
+    }
+
+    /** Stores the directory of a job that had an outage of an hour, and whose instances crashed after one run. */
+    private static void timer(Path zip) throws Exception {
+        Path directory = Files.createTempDirectory("timer-");
+        try (RaftNode node = startNode(directory)) {
+            for (String time : List.of("09:00:05", "09:00:25", "10:00:25")) {
+                step(node, time);
+            }
+            node.queue(JOB, JobTimer.TICKS).lease().ack();
+        }
+        try (var out = new ZipOutputStream(Files.newOutputStream(zip));
+                Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.sorted().toList()) {
+                out.putNextEntry(new ZipEntry(file.getFileName().toString()));
+                Files.copy(file, out);
+            }
+        }
+        FileSystemUtils.deleteRecursively(directory);
     }
 }

@@ -7,23 +7,25 @@ import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.services.sqs.SqsClient;
 import software.amazon.awssdk.services.sqs.model.Message;
 
-/** The credentials and the access file that {@code queue token --sqs} of release 740f17c7 wrote still work. */
+/** The credentials and the access file that {@code queue token --sqs} of a release wrote still work. */
 class ReleasedAccessKeyTest {
     private static final Path RECORDED = Path.of("src/test/resources/released");
 
-    @Test
-    void releasedKeyHasItsRolesOnItsQueues(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"740f17c7", "2b8e069f"})
+    void releasedKeyHasItsRolesOnItsQueues(String release, @TempDir Path directory) throws Exception {
         var credentials = new Properties();
-        try (Reader in = Files.newBufferedReader(RECORDED.resolve("740f17c7-sqs.env"))) {
+        try (Reader in = Files.newBufferedReader(RECORDED.resolve(release + "-sqs.env"))) {
             credentials.load(in);
         }
-        Path access = Files.copy(RECORDED.resolve("740f17c7-access.txt"), directory.resolve("access.txt"));
+        Path access = Files.copy(RECORDED.resolve(release + "-access.txt"), directory.resolve("access.txt"));
         try (var cluster = new SqsCluster(1, access)) {
             SqsClient sqs = cluster.client(
                     cluster.address(1),
