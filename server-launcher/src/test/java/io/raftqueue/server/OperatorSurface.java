@@ -127,7 +127,21 @@ final class OperatorSurface {
             "POST /messages {\"sends\":[{\"queue\":\"jobs\",\"payload\":1,\"name\":\"r-18\"}]}",
             "POST /queues/jobs/messages:cancel?name=r-18",
             "POST /queues/jobs/messages:cancel?name=r-18",
-            "GET /queues/jobs");
+            "GET /queues/jobs",
+            "PUT /queues/runs {\"timeToLive\":\"1h\",\"pipelinedReceives\":true}",
+            "POST /queues/runs/messages?group=c42 first",
+            "POST /queues/runs/messages?group=c42 second",
+            "PUT /queues/runs?extendWaiting=true {\"timeToLive\":\"2h\"}",
+            "POST /queues/runs/lease?max=2&lease=1h&pipelined=true",
+            "POST /queues/runs/deliveries/{receipt}/reject?reason=broken",
+            "POST /queues/runs/redrives",
+            "POST /queues/runs/redrives?all=true&to=jobs&rate=100",
+            "POST /queues/runs/redrives/{id}/cancel",
+            "GET /queues/runs/redrives",
+            "GET /queues/parcels/errors?moved=true",
+            "GET /queues/parcels/messages:search?text=none&moved=true",
+            "POST /queues/parcels/dead-letters:delete?all=true&moved=true",
+            "GET /queues/runs");
 
     /** Run in this order against that node, with their output in a pipe. Append new commands at the end. */
     private static final List<String> COMMANDS = List.of(
@@ -156,20 +170,30 @@ final class OperatorSurface {
             "purge done --yes",
             "delete done --yes",
             "consumers held",
-            "members");
+            "members",
+            "set tasks timeToLive=1h",
+            "send tasks fifth",
+            "set tasks timeToLive=2h --extend-waiting",
+            "work tasks --until-empty -- sh reject.sh",
+            "redrive tasks --to=held --rate=100",
+            "redrive tasks --list",
+            "redrive tasks --cancel={id}",
+            "redrive tasks --detach");
 
     /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
-    private static final Map<String, String> INVALID_VALUES = Map.of(
-            "-leader", "maybe",
-            "-raddr", "here",
-            "-haddr", "here",
-            "-paddr", "here",
-            "-members", "!",
-            "-rbind", "here",
-            "-host", "a/b",
-            "-insecure", "maybe",
-            "-jmx", "maybe",
-            "-tls-mode", "maybe");
+    private static final Map<String, String> INVALID_VALUES = Map.ofEntries(
+            Map.entry("-leader", "maybe"),
+            Map.entry("-raddr", "here"),
+            Map.entry("-haddr", "here"),
+            Map.entry("-paddr", "here"),
+            Map.entry("-members", "!"),
+            Map.entry("-rbind", "here"),
+            Map.entry("-host", "a/b"),
+            Map.entry("-insecure", "maybe"),
+            Map.entry("-jmx", "maybe"),
+            Map.entry("-tls-mode", "maybe"),
+            Map.entry("-engine", "maybe"),
+            Map.entry("-election-timeout", "maybe"));
 
     private static final Pattern FLAG = Pattern.compile("^ +(-[a-zA-Z-]+), (?:(-[a-z]+), )?(--[a-z-]+).*");
     private static final Pattern COMPLETION_FUNCTION = Pattern.compile("function _picocli_(\\w+)\\(\\) \\{");

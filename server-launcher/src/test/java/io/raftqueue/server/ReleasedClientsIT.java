@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.KeyReusedException;
@@ -10,6 +11,8 @@ import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RateLimit;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -44,7 +47,7 @@ class ReleasedClientsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2d4fa509", "740f17c7"})
+    @ValueSource(strings = {"2d4fa509", "740f17c7", "2b8e069f"})
     void itsJavaClientSendsLeasesAndRunsAWorker(String release) throws Exception {
         start(release);
         NodeProcess client =
@@ -92,8 +95,24 @@ class ReleasedClientsIT {
         assertThat(cluster.node(follower).get("/queues/repairs").body()).contains("\"delayed\":0,\"dead\":0");
     }
 
+    @Test
+    void javaClientAndCommandsOfTheFifthReleaseUseLevel8() throws Exception {
+        start("2b8e069f");
+        NodeProcess client =
+                processes.start(cluster.httpAddress(follower), Launch.plain().running(Level8Program.class, jar));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out()).startsWith("library " + jar);
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level8Program.EXPECTED);
+
+        // The program has left the dead letter "c".
+        succeeds("set steps timeToLive=3h --extend-waiting");
+        succeeds("redrive steps");
+        assertThat(succeeds("redrive steps --list")).hasSize(2).allMatch(line -> line.contains("\"completed\""));
+        assertThat(succeeds("receive steps --body")).containsExactly("c");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"2d4fa509", "740f17c7"})
+    @ValueSource(strings = {"2d4fa509", "740f17c7", "2b8e069f"})
     void itsCommandsMoveMessagesAndInspectTheCluster(String release) throws Exception {
         start(release);
         succeeds("send orders first --key=A-1");
@@ -142,6 +161,46 @@ class ReleasedClientsIT {
 
     private Launch launch() {
         return Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower)));
+    }
+
+    /** Uses what release 2b8e069f added to the client, and no newer API. */
+    static final class Level8Program {
+        static final List<String> EXPECTED =
+                List.of("settings true 2h", "run [a, b, c]", "redrive COMPLETED 2", "redriven [a, b]");
+
+        private Level8Program() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()));
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to("http://" + args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                RaftQueue<String> steps = client.queue("steps", PayloadCodec.string());
+                steps.changeSettings(Map.of("pipelinedReceives", "true", "timeToLive", "1h", "lease", "1h"));
+                List<Long> ids = steps.sendAll(
+                        List.of("a", "b", "c"), step -> SendOptions.none().group("g"));
+                steps.extendTimeToLive(Duration.ofHours(2));
+                Map<String, String> settings = steps.settings();
+                System.out.println("settings " + settings.get("pipelinedReceives") + " " + settings.get("timeToLive"));
+
+                List<Delivery<String>> run =
+                        steps.pipelined().lease(3, Duration.ofMinutes(1)).all();
+                System.out.println("run " + run.stream().map(Delivery::payload).toList());
+                run.forEach(delivery -> delivery.reject("broken"));
+
+                RaftQueue<String> target = client.queue("steps-v2", PayloadCodec.string());
+                target.changeSettings(Map.of("maxMessages", "100"));
+                steps.deadLetters()
+                        .redrive(RedriveOptions.byIds(ids.subList(0, 2)).to("steps-v2"));
+                List<String> redriven = List.of(target.take(), target.take());
+                RedriveStatus status = await().atMost(Duration.ofMinutes(1))
+                        .until(() -> steps.deadLetters().redrives().get(0), RedriveStatus::hasEnded);
+                System.out.println("redrive " + status.state() + " " + status.redriven());
+                System.out.println("redriven " + redriven);
+            }
+        }
     }
 
     /** Uses what release 740f17c7 added to the client, and no newer API. */

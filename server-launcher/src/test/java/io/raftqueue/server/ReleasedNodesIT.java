@@ -11,6 +11,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.server.ReleasedClientsIT.Level7Program;
+import io.raftqueue.server.ReleasedClientsIT.Level8Program;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands and nodes of this build work with a node of each release. */
@@ -62,7 +64,7 @@ class ReleasedNodesIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"97e8cd0", "2d4fa509", "740f17c7"})
+    @ValueSource(strings = {"97e8cd0", "2d4fa509", "740f17c7", "2b8e069f"})
     void commandsMoveMessages(String release) throws Exception {
         start(release);
         assertThat(succeeds("send", "orders", "1", "--key=A-1", "--group=c1", "--header=from=shop", "--ttl=1h"))
@@ -179,12 +181,16 @@ class ReleasedNodesIT {
         awaitEqualHashes(cluster);
     }
 
-    /** The old node serves this build's client, and applies the same commands of level 7 as the new nodes. */
+    /**
+     * The old node joins a cluster that has formed without it and has written no command yet. It serves this build's
+     * client, and applies the same commands of level 7 as the new nodes.
+     */
     @Test
     void nodeOfTheFourthReleaseAgreesOnLevel7() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
         cluster.start(1);
+        awaitVoters(cluster.node(0), 2);
         cluster.start(2, ReleasedJars.of("740f17c7"));
         cluster.awaitFormed();
 
@@ -197,6 +203,57 @@ class ReleasedNodesIT {
         http = cluster.httpAddress(0);
         succeeds("send", "traced", "1", "--key=A-1", "--header=" + ReservedHeaders.REQUEST_TRACE + "=Root=1");
         awaitEqualHashes(cluster);
+    }
+
+    /** The old node joins a cluster with data, serves this build's client, and applies the same commands of level 8. */
+    @Test
+    void nodeOfTheFifthReleaseJoinsAndAgreesOnLevel8() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        cluster.start(0);
+        cluster.start(1);
+        awaitVoters(cluster.node(0), 2);
+        assertThat(cluster.send(0, "in the snapshot").status()).isLessThan(300);
+        assertThat(cluster.node(0).post("/snapshot", "").status()).isLessThan(300);
+        assertThat(cluster.send(0, "in the log").status()).isLessThan(300);
+
+        cluster.start(2, ReleasedJars.of("2b8e069f"));
+        cluster.awaitFormed();
+
+        assertThat(cluster.drain(2)).containsExactly("in the snapshot", "in the log");
+        NodeProcess client =
+                processes.start(cluster.httpAddress(2), Launch.plain().running(Level8Program.class));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level8Program.EXPECTED);
+        awaitEqualHashes(cluster);
+    }
+
+    /** An operator upgrades a node, which has lost its disk, before the others. Its command line stays the same. */
+    @ParameterizedTest
+    @CsvSource({"740f17c7,", "2b8e069f,", "2b8e069f, jgroups-raft"})
+    void wipedNodeOfThisBuildRejoinsAClusterOfARelease(String release, String engine) throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            cluster.environment(node, engine == null ? Map.of() : Map.of("RAFTQUEUE_ENGINE", engine));
+            cluster.start(node, ReleasedJars.of(release));
+        }
+        cluster.awaitFormed();
+        assertThat(cluster.send(0, "before").status()).isLessThan(300);
+        assertThat(cluster.node(2).terminate()).isZero();
+        Files.move(cluster.directory(2), processes.directory().resolve("lost"));
+
+        cluster.start(2);
+        cluster.awaitFormed();
+
+        assertThat(cluster.send(2, "after").status()).isLessThan(300);
+        awaitEqualHashes(cluster);
+        // It counts toward the majority only once it has caught up.
+        assertThat(cluster.node(1).terminate()).isZero();
+        cluster.awaitFormed();
+        assertThat(cluster.drain(2)).containsExactly("before", "after");
+    }
+
+    private static void awaitVoters(NodeProcess node, int voters) {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(node) == voters);
     }
 
     private static void awaitEqualHashes(ThreeNodeCluster cluster) {

@@ -17,6 +17,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that scripts, dashboards and clients written for an earlier release still work with this build. */
 @Tag("compatibility")
@@ -39,7 +41,7 @@ class ReleasedServerIT {
     void releasedSurfaceIsStillSupported() throws Exception {
         SortedSet<String> now = OperatorSurface.of(processes.directory());
         SortedSet<String> missing = new TreeSet<>();
-        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7")) {
+        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7", "2b8e069f")) {
             List<String> recorded = Files.readAllLines(RECORDED.resolve(release + "-server.txt"));
             Set<String> supportedSince = newlySupported(statuses(recorded), statuses(now));
             for (String line : recorded) {
@@ -66,11 +68,12 @@ class ReleasedServerIT {
         return node;
     }
 
-    @Test
-    void anExportWithSettingsImportsAsItDidInItsRelease() throws Exception {
-        nodeAfter("import --settings", "740f17c7-export.jsonl");
+    @ParameterizedTest
+    @ValueSource(strings = {"740f17c7", "2b8e069f"})
+    void anExportWithSettingsImportsAsItDidInItsRelease(String release) throws Exception {
+        nodeAfter("import --settings", release + "-export.jsonl");
 
-        RecordedResponses.assertSame(RECORDED.resolve("740f17c7-import-responses.jsonl"), http);
+        RecordedResponses.assertSame(RECORDED.resolve(release + "-import-responses.jsonl"), http);
     }
 
     @Test

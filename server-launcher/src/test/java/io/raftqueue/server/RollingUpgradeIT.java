@@ -35,8 +35,33 @@ class RollingUpgradeIT {
     @ParameterizedTest
     @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509", "740f17c7"})
     void nothingIsLostAndAllNodesServe(String release) throws Exception {
-        Path jar = ReleasedJars.of(release);
         var cluster = new ThreeNodeCluster(processes);
+        upgrade(processes, cluster, release, false);
+        assertNoWarnings(cluster);
+    }
+
+    @Test
+    void aClusterOfTheFifthReleaseUpgrades() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        upgrade(processes, cluster, "2b8e069f", true);
+        assertNoWarnings(cluster);
+    }
+
+    @Test
+    void aClusterOnTheShippedJGroupsStackUpgrades() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            cluster.environment(node, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
+        }
+        upgrade(processes, cluster, "2b8e069f", true);
+        assertNoWarnings(cluster);
+        assertThat(cluster.node(0).stat("engine")).isEqualTo("jgroups-raft");
+    }
+
+    /** @param alternatesLeaders whether a new node leads two old ones, and then an old node two new ones */
+    static void upgrade(Processes processes, ThreeNodeCluster cluster, String release, boolean alternatesLeaders)
+            throws Exception {
+        Path jar = ReleasedJars.of(release);
         for (int node = 0; node < 3; node++) {
             cluster.start(node, jar);
         }
@@ -51,15 +76,29 @@ class RollingUpgradeIT {
             clients.onNodeStopped(node);
             cluster.start(node);
             cluster.awaitFormed();
+            if (alternatesLeaders && node < 2) {
+                lead(cluster, node == 0 ? 0 : 2);
+            }
         }
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 100, release);
         }
 
         assertThat(clients.drainAndCheck(0)).isEmpty();
+    }
+
+    private static void assertNoWarnings(ThreeNodeCluster cluster) {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).warnings()).isEmpty();
         }
+    }
+
+    /** A transfer may be refused or time out while the node catches up, so it is repeated. */
+    private static void lead(ThreeNodeCluster cluster, int node) {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> {
+            cluster.node(cluster.leader()).post("/members/" + ThreeNodeCluster.id(node) + "/lead", "");
+            return cluster.leader() == node;
+        });
     }
 
     @Test
