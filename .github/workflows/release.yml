@@ -1,4 +1,4 @@
-# A tag such as v0.4.0 publishes the library and its Spring Boot starter on Maven Central, queue.jar with its checksum as a
+# A tag such as v0.5.0 publishes the library and its Spring Boot starter on Maven Central, queue.jar with its checksum as a
 # release here, and an image.
 #
 # It needs an environment "release" with the secrets CENTRAL_USERNAME and CENTRAL_PASSWORD (a user token of central.sonatype.com),
