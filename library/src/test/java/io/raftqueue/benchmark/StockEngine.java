@@ -32,7 +32,7 @@ import org.jgroups.stack.Protocol;
 
 /**
  * The benchmark baseline: unmodified, tuned jgroups-raft with fsync enabled and a no-op state machine. It is not safe;
- * see jgroups-raft.md.
+ * see UPSTREAM-DEFECTS.md.
  */
 final class StockEngine implements AutoCloseable {
     static {

@@ -14,7 +14,7 @@ final class EngineTable {
     /**
      * One defect.
      *
-     * @param id the identifier used in jgroups-raft.md and in comments
+     * @param id the identifier used in UPSTREAM-DEFECTS.md and in comments
      * @param defect a short description
      * @param stock reproduces the defect on jgroups-raft, and fails if it does not occur
      */

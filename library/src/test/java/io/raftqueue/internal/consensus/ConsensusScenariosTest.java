@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the directed scenarios: each defect listed in jgroups-raft.md, with the votes of both transports, and on the reference. */
+/** Runs the directed scenarios: each defect listed in UPSTREAM-DEFECTS.md, with the votes of both transports, and on the reference. */
 @Tag("deterministic")
 class ConsensusScenariosTest {
     static Stream<Arguments> stories() {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Scenarios for rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in jgroups-raft.md, and for other election
+ * Scenarios for rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in UPSTREAM-DEFECTS.md, and for other election
  * guarantees.
  */
 final class ElectionScenarios {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Scenarios for rows E5, E8, E10, E13 and S6 of the tables in jgroups-raft.md, and for other guarantees of membership
+ * Scenarios for rows E5, E8, E10, E13 and S6 of the tables in UPSTREAM-DEFECTS.md, and for other guarantees of membership
  * changes.
  */
 final class MembershipScenarios {

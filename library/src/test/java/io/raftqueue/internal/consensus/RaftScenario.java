@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A directed, step-by-step schedule for one defect in the tables of jgroups-raft.md, or for one guarantee.
+ * A directed, step-by-step schedule for one defect in the tables of UPSTREAM-DEFECTS.md, or for one guarantee.
  *
  * @param row the row of the table
  * @param description the property that must hold

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/** Scenarios for rows C1 to C9 of the tables in jgroups-raft.md. */
+/** Scenarios for rows C1 to C9 of the tables in UPSTREAM-DEFECTS.md. */
 final class ReplicationScenarios {
     static final List<RaftScenario> ALL = List.of(
             new RaftScenario(

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster with one fix disabled, or with a corrupted history passed to the checkers. A campaign must detect it.
  *
- * @param row the row in the tables of jgroups-raft.md, or the topic
+ * @param row the row in the tables of UPSTREAM-DEFECTS.md, or the topic
  * @param consensusMutant the equivalent consensus-only mutant, whose scenarios also detect it, or null if there is none
  */
 record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Consumer<SimulatedNodes> change) {

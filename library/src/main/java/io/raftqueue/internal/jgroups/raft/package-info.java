@@ -1,6 +1,6 @@
 /**
  * The Raft engine: subclasses of jgroups-raft's {@code RAFT} and {@code ELECTION} protocols that close the defects listed
- * in library/docs/jgroups-raft.md. Comments call the superclass's behavior "the original".
+ * in .github/UPSTREAM-DEFECTS.md. Comments call the superclass's behavior "the original".
  *
  * <p>Read {@code JGroupsRaft}, the entry point, then {@code HardenedElection}, {@code HardenedRaft} and
  * {@code HardenedFollower}. {@code WritableLog} is their {@code Log}, {@code QueueStateMachine} their
