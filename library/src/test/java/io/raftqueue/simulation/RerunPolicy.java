@@ -2,10 +2,11 @@ package io.raftqueue.simulation;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.UniqueId;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
@@ -14,8 +15,8 @@ import org.junit.platform.launcher.TestIdentifier;
  * cannot filter by cause, so a test that lost a message could pass on its second run. This class records failures as a
  * listener, and refuses the rerun as an extension. JUnit loads both as services.
  */
-public final class RerunPolicy implements TestExecutionListener, BeforeAllCallback {
-    /** The first final failure of each test class, by the unique id of the class. */
+public final class RerunPolicy implements TestExecutionListener, BeforeAllCallback, BeforeEachCallback {
+    /** The first final failure of each test or container, by its unique id. */
     private static final Map<String, Throwable> FAILURES = new ConcurrentHashMap<>();
 
     @Override
@@ -23,20 +24,28 @@ public final class RerunPolicy implements TestExecutionListener, BeforeAllCallba
         if (result.getStatus() == TestExecutionResult.Status.FAILED) {
             Throwable failure = result.getThrowable().orElseGet(AssertionError::new);
             if (!(failure instanceof SetupTimeoutException)) {
-                FAILURES.putIfAbsent(classOf(test.getUniqueIdObject()), failure);
+                FAILURES.putIfAbsent(test.getUniqueId(), failure);
             }
         }
     }
 
-    private static String classOf(UniqueId test) {
-        return test.getSegments().size() > 2 ? classOf(test.removeLastSegment()) : test.toString();
-    }
-
     @Override
     public void beforeAll(ExtensionContext context) {
-        Throwable failure = FAILURES.get(context.getUniqueId());
-        if (failure != null) {
-            throw new AssertionError("not rerun, because the failure was not a setup timeout", failure);
-        }
+        refuseIfFailed(context.getUniqueId()::equals);
+    }
+
+    /** Refuses the test itself, because Surefire reports a refused class as a further failure. */
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        String id = context.getUniqueId();
+        refuseIfFailed(failed -> failed.equals(id) || failed.startsWith(id + "/")); // or one of its dynamic tests
+    }
+
+    private static void refuseIfFailed(Predicate<String> matches) {
+        FAILURES.forEach((id, failure) -> {
+            if (matches.test(id)) {
+                throw new AssertionError("not rerun, because the failure was not a setup timeout", failure);
+            }
+        });
     }
 }

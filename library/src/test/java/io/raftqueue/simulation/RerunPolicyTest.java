@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Runs tests that fail only on their first run twice, as Surefire does, with the services that the build has. */
 class RerunPolicyTest {
@@ -35,7 +36,19 @@ class RerunPolicyTest {
         assertThat(failures(SlowStart.class)).isZero();
     }
 
+    @Test
+    void aRefusedRerunFailsTheTestAndNotItsClass() {
+        run(OneOfTwoFails.class);
+        TestExecutionSummary rerun = run(OneOfTwoFails.class);
+        assertThat(rerun.getTestsFailedCount()).isOne();
+        assertThat(rerun.getContainersFailedCount()).isZero();
+    }
+
     private static long failures(Class<?> test) {
+        return run(test).getTotalFailureCount();
+    }
+
+    private static TestExecutionSummary run(Class<?> test) {
         var summary = new SummaryGeneratingListener();
         LauncherFactory.create()
                 .execute(
@@ -43,7 +56,7 @@ class RerunPolicyTest {
                                 .selectors(selectClass(test))
                                 .build(),
                         summary);
-        return summary.getSummary().getTotalFailureCount();
+        return summary.getSummary();
     }
 
     private static void failOnce(Class<?> test) {
@@ -60,6 +73,16 @@ class RerunPolicyTest {
         @Test
         void test() {
             failOnce(getClass());
+        }
+    }
+
+    static class OneOfTwoFails {
+        @ParameterizedTest
+        @ValueSource(booleans = {true, false})
+        void test(boolean fails) {
+            if (fails) {
+                failOnce(getClass());
+            }
         }
     }
 
