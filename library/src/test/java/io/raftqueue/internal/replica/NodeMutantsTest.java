@@ -1,41 +1,55 @@
 package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftqueue.internal.consensus.Mutant;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs whole nodes with one fix disabled. Each mutant must be detected, either by a campaign check within
- * {@code -Dmutants.nodes.schedules=} schedules starting at {@code -Dmutants.nodes.seed=}, or by a consensus scenario. A
- * member that stops itself on a broken internal invariant is reported but does not count as detection.
+ * Runs whole nodes with one fix disabled, and expects a check of the simulation to fail within
+ * {@code -Dmutants.nodes.schedules=} schedules starting at {@code -Dmutants.nodes.seed=}. A member that stops itself on a
+ * broken internal invariant is reported but does not count as detection.
  */
 @Tag("campaign")
 class NodeMutantsTest {
-    private static final int SCHEDULES = Integer.getInteger("mutants.nodes.schedules", 20);
-    /** The schedule limit for mutants that no scenario detects. */
-    private static final int SCHEDULES_WITHOUT_SCENARIO = 2_000;
-
+    private static final int SCHEDULES = Integer.getInteger("mutants.nodes.schedules", 2_000);
     private static final long FIRST_SEED = Long.getLong("mutants.nodes.seed", 1);
 
+    /** The other mutants of the consensus module need rare schedules. {@code MutantsTest} catches them by scenarios. */
+    private static final Set<Mutant> FREQUENT = EnumSet.of(
+            Mutant.TRUSTS_UNVERIFIED_TAILS,
+            Mutant.READS_BEFORE_THE_NO_OP,
+            Mutant.READS_WITHOUT_A_ROUND,
+            Mutant.VOTES_WITHOUT_COMPARING_LOGS,
+            Mutant.VOTES_TWICE,
+            Mutant.SESSIONS_OFF,
+            Mutant.LAST_IN_FIRST_OUT);
+
+    private static boolean isFrequent(NodeMutant mutant) {
+        return mutant.consensusMutant() == null || FREQUENT.contains(mutant.consensusMutant());
+    }
+
+    /** With {@code -Dmutants.nodes.schedules=}, the rare ones are searched for too. */
     static List<NodeMutant> mutants() {
-        return NodeMutant.all();
+        boolean all = System.getProperty("mutants.nodes.schedules") != null;
+        return NodeMutant.all().stream()
+                .filter(mutant -> all || isFrequent(mutant))
+                .toList();
     }
 
     @ParameterizedTest
     @MethodSource("mutants")
     void isCaught(NodeMutant mutant) {
-        String scenario = mutant.consensusMutant() == null
-                ? null
-                : mutant.consensusMutant().caughtByScenario();
-        int maxSchedules = scenario == null ? Math.max(SCHEDULES, SCHEDULES_WITHOUT_SCENARIO) : SCHEDULES;
-        NodeCampaign c = mutant.campaign(FIRST_SEED, maxSchedules);
-        System.out.printf(
-                "%-42s %-12s %s%n%-55s story: %s%n",
-                mutant, mutant.row(), describe(c), "", scenario == null ? "-" : scenario);
-        assertThat(c.failure != null || scenario != null).as("noticed").isTrue();
+        NodeCampaign c = mutant.campaign(FIRST_SEED, SCHEDULES);
+        System.out.printf("%-42s %-12s %s%n", mutant, mutant.row(), describe(c));
+        assumeTrue(isFrequent(mutant) || c.failure != null, "no schedule was found");
+        assertThat(c.failure).as("a failed check").isNotNull();
     }
 
     private static String describe(NodeCampaign c) {
