@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.annotations.ManagedAttribute;
+import org.jgroups.fork.ForkProtocolStack;
 import org.jgroups.stack.Protocol;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ abstract class Carrier extends Protocol implements PeerLinks {
         id = ID;
     }
 
-    /** Sets what runs when the channel begins to disconnect, whoever closes it. */
+    /** Sets what runs when a channel other than a fork begins to disconnect, whoever closes it. */
     final void onDisconnect(Runnable action) {
         onDisconnect = action;
     }
@@ -36,7 +37,7 @@ abstract class Carrier extends Protocol implements PeerLinks {
         down_prot.down(message.putHeader(ID, new CarrierHeader()));
     }
 
-    /** Called before the channel disconnects, when the node has stopped. */
+    /** Called when the node has stopped, while the stack can still send. */
     void leave() {}
 
     /** Handles a message of another node's carrier. */
@@ -56,7 +57,8 @@ abstract class Carrier extends Protocol implements PeerLinks {
 
     @Override
     public @Nullable Object down(Event event) {
-        if (event.getType() == Event.DISCONNECT) {
+        // All channels of a fork stack send this event, and it does not say which one did.
+        if (event.getType() == Event.DISCONNECT && !(stack instanceof ForkProtocolStack)) {
             onDisconnect.run();
             leave();
         }

@@ -37,6 +37,18 @@ public final class PeerStack implements AutoCloseable {
         }
     };
 
+    private volatile boolean forkDisconnected;
+
+    /** Tells the node's own fork channel from the others on its fork stack. */
+    private final ChannelListener forkListener = new ChannelListener() {
+        @Override
+        public void channelDisconnected(JChannel disconnected) {
+            forkDisconnected = true;
+            onDisconnect.run();
+            carrier.leave();
+        }
+    };
+
     private PeerStack(JChannel channel, Carrier carrier) {
         this.channel = channel;
         this.main = mainOf(channel);
@@ -138,12 +150,18 @@ public final class PeerStack implements AutoCloseable {
         this.onDisconnect = onDisconnect;
         carrier.onDisconnect(onDisconnect);
         main.addChannelListener(mainListener);
+        if (channel instanceof ForkChannel) {
+            channel.addChannelListener(forkListener);
+        }
     }
 
     @Override
     public synchronized void close() {
         main.removeChannelListener(mainListener);
-        channel.close();
+        if (!forkDisconnected) { // two threads that close one fork channel destroy the stack under the others
+            channel.close();
+        }
+        channel.removeChannelListener(forkListener);
         while (!forked.isEmpty()) {
             Protocol protocol = forked.pop();
             protocol.stop();

@@ -1,0 +1,91 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.node.ClusterFixture;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.jgroups.JChannel;
+import org.jgroups.Message;
+import org.jgroups.Receiver;
+import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.FORK;
+import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nodes on forks of channels that the application uses too. */
+@Timeout(180)
+class SharedChannelTest {
+    /** Longer than a member may be silent. */
+    private static final Duration LONG_ENOUGH = Duration.ofSeconds(5);
+
+    @TempDir
+    Path directory;
+
+    private ClusterFixture cluster;
+    private final List<JChannel> applications = new ArrayList<>();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final ExecutorService senders = Executors.newCachedThreadPool();
+
+    @BeforeEach
+    void choosePorts() {
+        cluster = new ClusterFixture(directory, 3).on(null).with((node, builder) -> builder.timeout(Stacks.TIMEOUT));
+    }
+
+    @AfterEach
+    void close() {
+        released.complete(null);
+        cluster.close();
+        applications.forEach(JChannel::close);
+        senders.shutdownNow();
+    }
+
+    private JChannel connect(int node, String unicast) throws Exception {
+        String xml = Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), "<FORK/>");
+        JChannel main = Stacks.channel(xml.replace("UNICAST3", unicast), cluster.port(node));
+        applications.add(main);
+        return main.connect("application");
+    }
+
+    private void startAll(String unicast) throws Exception {
+        for (int node = 1; node <= 3; node++) {
+            var fork = new ForkChannel(connect(node, unicast), "queue", "queue");
+            cluster.start(node, builder -> builder.members(cluster.members()).jgroupsChannel(fork));
+        }
+        cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
+        cluster.queue(1).send("first");
+    }
+
+    @Test
+    void onlyItsOwnForkChannelStopsTheNode() throws Exception {
+        JChannel main = connect(1, "UNICAST3");
+        ForkChannel earlier = new ForkChannel(main, "services", "earlier").connect("application");
+        var own = new ForkChannel(main, "services", "queue");
+        cluster.startAt(1, builder -> builder.standalone().jgroupsChannel(own));
+        cluster.queue(1).send("one");
+
+        earlier.close();
+        new ForkChannel(main, "services", "later").connect("application").disconnect();
+        assertThat(cluster.queue(1).take()).isEqualTo("one");
+
+        own.close();
+        assertThatThrownBy(() -> cluster.queue(1).send("late")).hasMessageContaining("its JGroups channel was closed");
+    }
+}
