@@ -8,12 +8,18 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Event;
@@ -27,9 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view, and
- * frames are ordinary reliable unicasts. Nothing is sent to a node that has stopped answering, because the stack would
- * keep it all for retransmission. Thread-safe.
+ * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view.
+ *
+ * <p>Any call into the stack may block, so each member has its own sending threads. Bulk frames are ordinary unicasts,
+ * because they need order, flow control and all their fragments. Everything else is small and is repeated if it is
+ * lost, so it bypasses retransmission, flow control and the application's messages. Nothing is sent to a node that has
+ * stopped answering, because the stack would keep it all for retransmission. Thread-safe.
  */
 @MBean(description = "Carries RaftQueue's messages to members of the view")
 final class ViewCarrier extends Carrier {
@@ -40,6 +49,16 @@ final class ViewCarrier extends Carrier {
     /** Members of the view that run no node may log each ping, so they get few. */
     private static final int PINGS_PER_SEARCH = 10;
 
+    /** A {@link Announcement#GOODBYE} may be lost, and on a fork channel no view follows it. */
+    private static final int PINGS_UNTIL_FORGOTTEN = 120;
+
+    private static final long GOODBYE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Each unordered frame has a thread of the stack's pool, which a busy node must not use up. */
+    private static final int MAX_UNORDERED_RECEIVERS = 16;
+
+    private static final Message.Flag[] URGENT = {Message.Flag.OOB, Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC};
+
     private static final ByteParts FRAME = ByteParts.of(new byte[] {Announcement.FRAME});
 
     private final PeerEndpoint endpoint;
@@ -49,13 +68,16 @@ final class ViewCarrier extends Carrier {
     /** Changed only while it is locked. */
     private final Map<Address, Peer> peers = new ConcurrentHashMap<>();
 
+    /** The senders of urgent messages to the other members of the view. Changed only while {@link #peers} is locked. */
+    private final Map<Address, FrameSender> members = new ConcurrentHashMap<>();
+
+    private final Semaphore unorderedReceivers = new Semaphore(MAX_UNORDERED_RECEIVERS);
     private final ScheduledThreadPoolExecutor pings;
-    private volatile List<Address> view = List.of();
 
     /** Whether a frame had no receiver since the last search. */
     private volatile boolean missing;
 
-    /** Confined to the thread of {@link #pings}. */
+    /** Counts from the last view. Confined to the thread of {@link #pings}. */
     private long ticks;
 
     /** A node in the view. */
@@ -67,13 +89,13 @@ final class ViewCarrier extends Carrier {
 
         final FrameSender control;
         final FrameSender bulk;
+        final AtomicInteger unanswered = new AtomicInteger();
         volatile long answeredAt = System.nanoTime();
 
-        Peer(Address member, Announcement node) {
+        Peer(Address member, Announcement node, FrameSender control) {
             this.node = node;
             this.source = new HostPort("process-" + Long.toHexString(node.processId()), 1);
-            this.control =
-                    new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload(), Message.Flag.NO_FC));
+            this.control = control;
             this.bulk = new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload()));
         }
 
@@ -104,16 +126,24 @@ final class ViewCarrier extends Carrier {
     }
 
     private void tick() {
+        synchronized (peers) {
+            peers.forEach((member, peer) -> {
+                if (peer.unanswered.incrementAndGet() > PINGS_UNTIL_FORGOTTEN) {
+                    forget(member);
+                }
+            });
+        }
         peers.keySet().forEach(member -> announce(member, Announcement.PING));
-        if (++ticks % PINGS_PER_SEARCH == 0 && missing) {
+        // The first pings of a view are lost if the receiver does not have that view, or its encryption key, yet.
+        if (++ticks == 1 || ticks == 3 || (ticks % PINGS_PER_SEARCH == 0 && missing)) {
             missing = false;
             search();
         }
     }
 
     private void search() {
-        for (Address member : view) {
-            if (!member.equals(getTransport().getAddress()) && !peers.containsKey(member)) {
+        for (Address member : members.keySet()) {
+            if (!peers.containsKey(member)) {
                 announce(member, Announcement.PING);
             }
         }
@@ -129,16 +159,19 @@ final class ViewCarrier extends Carrier {
     }
 
     private void announce(Address member, int kind) {
-        var self = new Announcement(
-                kind,
-                endpoint.processId(),
-                CommandCodec.LEVEL,
-                endpoint.advertised().toString());
-        try {
-            unicast(member, self.encode(), Message.Flag.NO_FC);
-        } catch (RuntimeException e) {
-            warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
+        FrameSender sender = members.get(member);
+        if (sender != null) {
+            sender.add(announcement(kind), null);
         }
+    }
+
+    private ByteParts announcement(int kind) {
+        return new Announcement(
+                        kind,
+                        endpoint.processId(),
+                        CommandCodec.LEVEL,
+                        endpoint.advertised().toString())
+                .encode();
     }
 
     @Override
@@ -161,21 +194,54 @@ final class ViewCarrier extends Carrier {
     void leave() {
         List<Address> nodes = List.copyOf(peers.keySet());
         stop();
-        nodes.forEach(member -> announce(member, Announcement.GOODBYE));
+        var sent = new CountDownLatch(nodes.size());
+        ThreadFactory threads = DaemonThreads.named("raftqueue-goodbye-" + endpoint.advertised());
+        nodes.forEach(member -> threads.newThread(() -> sayGoodbye(member, sent)).start());
+        try {
+            if (!sent.await(GOODBYE_NANOS, TimeUnit.NANOSECONDS)) {
+                LOG.debug("the JGroups stack blocks: {} members notice later that this node left", sent.getCount());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
-    private void onView(List<Address> members) {
-        synchronized (peers) {
-            view = pings.isShutdown() ? List.of() : members;
-            peers.keySet().stream().filter(member -> !view.contains(member)).forEach(this::forget);
+    private void sayGoodbye(Address member, CountDownLatch sent) {
+        try {
+            unicast(member, announcement(Announcement.GOODBYE), URGENT);
+        } catch (RuntimeException e) {
+            warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
+        } finally {
+            sent.countDown();
         }
-        pings.execute(this::search);
+    }
+
+    private void onView(List<Address> view) {
+        synchronized (peers) {
+            Set<Address> others = new HashSet<>(pings.isShutdown() ? List.of() : view);
+            others.remove(getTransport().getAddress());
+            members.forEach((member, sender) -> {
+                if (!others.contains(member)) {
+                    members.remove(member);
+                    sender.close();
+                    forget(member);
+                }
+            });
+            for (Address member : others) {
+                members.computeIfAbsent(
+                        member,
+                        unused -> new FrameSender(member.toString(), frame -> unicast(member, frame.payload(), URGENT)));
+            }
+        }
+        pings.execute(() -> {
+            ticks = 0;
+            search();
+        });
     }
 
     private void forget(Address member) {
         Peer peer = peers.remove(member);
         if (peer != null) {
-            peer.control.close();
             peer.bulk.close();
             receiver.onClosed(peer.source);
         }
@@ -188,8 +254,7 @@ final class ViewCarrier extends Carrier {
             if (payload.get(payload.position()) == Announcement.FRAME) {
                 Peer peer = peers.get(member);
                 if (peer != null) {
-                    // Never inline: the application's messages must not wait for an fsync.
-                    receiver.onFrame(peer.source, payload.position(payload.position() + 1), false);
+                    onFrame(peer, payload.position(payload.position() + 1), message.isFlagSet(Message.Flag.OOB));
                 }
             } else {
                 onAnnouncement(member, Announcement.decode(payload));
@@ -199,20 +264,37 @@ final class ViewCarrier extends Carrier {
         }
     }
 
+    private void onFrame(Peer peer, ByteBuffer frame, boolean unordered) {
+        if (unordered && !unorderedReceivers.tryAcquire()) {
+            return;
+        }
+        try {
+            receiver.onFrame(peer.source, frame, false); // the application's messages must not wait for an fsync
+        } finally {
+            if (unordered) {
+                unorderedReceivers.release();
+            }
+        }
+    }
+
     private void onAnnouncement(Address member, Announcement node) {
         synchronized (peers) {
-            if (node.kind() == Announcement.GOODBYE || !view.contains(member)) {
-                forget(member);
-                return;
-            }
+            FrameSender control = members.get(member);
             Peer peer = peers.get(member);
-            if (peer == null || peer.node.processId() != node.processId()) {
+            if (control == null) {
+                return;
+            } else if (node.kind() == Announcement.GOODBYE) {
+                if (peer != null && peer.node.processId() == node.processId()) { // its successor may have overtaken it
+                    forget(member);
+                }
+            } else if (peer == null || peer.node.processId() != node.processId()) {
                 forget(member);
-                peer = new Peer(member, node);
+                peer = new Peer(member, node, control);
                 receiver.onGreeting(peer.source, node.processId());
                 peers.put(member, peer);
             } else if (node.kind() == Announcement.PONG) {
                 peer.answeredAt = System.nanoTime();
+                peer.unanswered.set(0);
             }
         }
         if (node.kind() == Announcement.PING) {

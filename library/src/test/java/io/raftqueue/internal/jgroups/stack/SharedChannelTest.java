@@ -74,6 +74,63 @@ class SharedChannelTest {
     }
 
     @Test
+    @Tag("slow")
+    void blockedSendsToOneMemberDoNotStopTheOthers() throws Exception {
+        startAll("UNICAST3");
+        for (JChannel main : applications.subList(0, 2)) {
+            Protocol fullWindow = new Protocol() {
+                @Override
+                public Object down(Message message) {
+                    if (applications.get(2).getAddress().equals(message.getDest())) {
+                        released.join();
+                    }
+                    return down_prot.down(message);
+                }
+            };
+            main.getProtocolStack().insertProtocol(fullWindow, ProtocolStack.Position.BELOW, FORK.class);
+        }
+
+        await().pollDelay(LONG_ENOUGH).atMost(Stacks.TIMEOUT).until(() -> true);
+        cluster.queue(1).send("second");
+        assertThat(cluster.queue(2).take()).isEqualTo("first");
+        cluster.kill(1); // closing does not wait for the stack either
+    }
+
+    /** With UNICAST4, the application also fills the window of each sender. */
+    @ParameterizedTest
+    @ValueSource(strings = {"UNICAST3", "UNICAST4 capacity=\"64\""})
+    @Tag("slow")
+    void heartbeatsOvertakeTheApplicationsMessages(String unicast) throws Exception {
+        startAll(unicast);
+        var stuck = new CountDownLatch(6);
+        for (JChannel to : applications) {
+            to.setReceiver(new Receiver() {
+                @Override
+                public void receive(Message message) {
+                    stuck.countDown();
+                    released.join();
+                }
+            });
+            applications.stream().filter(from -> !from.equals(to)).forEach(from -> flood(from, to));
+        }
+        stuck.await();
+
+        await().pollDelay(LONG_ENOUGH).atMost(Stacks.TIMEOUT).until(() -> cluster.awaitLeader() > 0);
+        cluster.awaitContact();
+        released.complete(null);
+        assertThat(cluster.queue(2).take()).isEqualTo("first");
+    }
+
+    private void flood(JChannel from, JChannel to) {
+        var unused = senders.submit(() -> {
+            for (int i = 0; i < 200; i++) {
+                from.send(to.getAddress(), new byte[1]);
+            }
+            return null;
+        });
+    }
+
+    @Test
     void onlyItsOwnForkChannelStopsTheNode() throws Exception {
         JChannel main = connect(1, "UNICAST3");
         ForkChannel earlier = new ForkChannel(main, "services", "earlier").connect("application");
