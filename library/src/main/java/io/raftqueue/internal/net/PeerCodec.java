@@ -76,6 +76,22 @@ public final class PeerCodec {
                 : head.putInt(data.size()).toParts().concat(data);
     }
 
+    /** Returns the sender's cluster, if it has one, without decoding the rest of the envelope. */
+    public static @Nullable UUID clusterOf(ByteParts frame) {
+        ByteBuffer head = ByteBuffer.allocate(2 + 2 * Long.BYTES);
+        frame.copyTo(head, 0);
+        return clusterOf(head.flip());
+    }
+
+    /** As {@link #clusterOf(ByteParts)}, for the remaining bytes of a heap buffer. */
+    public static @Nullable UUID clusterOf(ByteBuffer frame) {
+        int start = frame.arrayOffset() + frame.position();
+        WireReader in = new WireReader("peer message", frame.array(), start, start + frame.remaining());
+        in.getByte(); // the version
+        in.getByte(); // the tag
+        return uuid(in);
+    }
+
     public static Envelope decode(byte[] bytes) {
         return decode(ByteBuffer.wrap(bytes));
     }

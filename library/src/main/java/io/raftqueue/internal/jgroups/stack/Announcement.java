@@ -27,6 +27,9 @@ record Announcement(int kind, long processId, int formatLevel, String raftAddres
     /** The node has stopped. On a fork channel, its process stays in the view. */
     static final int GOODBYE = 3;
 
+    /** The format level of a node that {@link AddressClaims} refused. Older nodes read it as an unknown level. */
+    static final int REFUSED = 0;
+
     private static final int VERSION = 1;
 
     ByteParts encode() {

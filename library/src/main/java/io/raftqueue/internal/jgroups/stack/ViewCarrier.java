@@ -2,6 +2,7 @@ package io.raftqueue.internal.jgroups.stack;
 
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -19,7 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Event;
@@ -33,7 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view.
+ * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view,
+ * and {@link AddressClaims} decides which one holds each.
  *
  * <p>Any call into the stack may block, so each member has its own sending threads. Bulk frames are ordinary unicasts,
  * because they need order, flow control and all their fragments. Everything else is small and is repeated if it is
@@ -44,7 +46,6 @@ import org.slf4j.LoggerFactory;
 final class ViewCarrier extends Carrier {
     private static final Logger LOG = LoggerFactory.getLogger(ViewCarrier.class);
     private static final long PING_MILLIS = 500;
-    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Members of the view that run no node may log each ping, so they get few. */
     private static final int PINGS_PER_SEARCH = 10;
@@ -71,6 +72,9 @@ final class ViewCarrier extends Carrier {
     /** The senders of urgent messages to the other members of the view. Changed only while {@link #peers} is locked. */
     private final Map<Address, FrameSender> members = new ConcurrentHashMap<>();
 
+    private final AddressClaims<Peer> claims;
+    private final AtomicBoolean refusalLogged = new AtomicBoolean();
+    private final LimitedWarnings duplicateWarnings = new LimitedWarnings(1, LOG::warn);
     private final Semaphore unorderedReceivers = new Semaphore(MAX_UNORDERED_RECEIVERS);
     private final ScheduledThreadPoolExecutor pings;
 
@@ -89,8 +93,6 @@ final class ViewCarrier extends Carrier {
 
         final FrameSender control;
         final FrameSender bulk;
-        final AtomicInteger unanswered = new AtomicInteger();
-        volatile long answeredAt = System.nanoTime();
 
         Peer(Address member, Announcement node, FrameSender control) {
             this.node = node;
@@ -98,15 +100,12 @@ final class ViewCarrier extends Carrier {
             this.control = control;
             this.bulk = new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload()));
         }
-
-        boolean answers() {
-            return System.nanoTime() - answeredAt < SILENCE_NANOS;
-        }
     }
 
     ViewCarrier(PeerEndpoint endpoint, PeerPort.Listener receiver) {
         this.endpoint = endpoint;
         this.receiver = receiver;
+        this.claims = new AddressClaims<>(endpoint.advertised().toString());
         this.pings = new ScheduledThreadPoolExecutor(
                 1,
                 DaemonThreads.named("raftqueue-pings-" + endpoint.advertised()),
@@ -126,9 +125,13 @@ final class ViewCarrier extends Carrier {
     }
 
     private void tick() {
+        String duplicate = claims.onPing();
+        if (duplicate != null) {
+            duplicateWarnings.add(describeDuplicate(duplicate), System.nanoTime());
+        }
         synchronized (peers) {
             peers.forEach((member, peer) -> {
-                if (peer.unanswered.incrementAndGet() > PINGS_UNTIL_FORGOTTEN) {
+                if (claims.unanswered(peer) > PINGS_UNTIL_FORGOTTEN) {
                     forget(member);
                 }
             });
@@ -169,7 +172,7 @@ final class ViewCarrier extends Carrier {
         return new Announcement(
                         kind,
                         endpoint.processId(),
-                        CommandCodec.LEVEL,
+                        claims.refusedFor() == null ? CommandCodec.LEVEL : Announcement.REFUSED,
                         endpoint.advertised().toString())
                 .encode();
     }
@@ -242,6 +245,7 @@ final class ViewCarrier extends Carrier {
     private void forget(Address member) {
         Peer peer = peers.remove(member);
         if (peer != null) {
+            claims.remove(peer);
             peer.bulk.close();
             receiver.onClosed(peer.source);
         }
@@ -265,7 +269,7 @@ final class ViewCarrier extends Carrier {
     }
 
     private void onFrame(Peer peer, ByteBuffer frame, boolean unordered) {
-        if (unordered && !unorderedReceivers.tryAcquire()) {
+        if (!claims.mayReceive(peer, PeerCodec.clusterOf(frame)) || (unordered && !unorderedReceivers.tryAcquire())) {
             return;
         }
         try {
@@ -283,49 +287,78 @@ final class ViewCarrier extends Carrier {
             Peer peer = peers.get(member);
             if (control == null) {
                 return;
-            } else if (node.kind() == Announcement.GOODBYE) {
+            }
+            if (node.kind() == Announcement.GOODBYE) {
                 if (peer != null && peer.node.processId() == node.processId()) { // its successor may have overtaken it
                     forget(member);
                 }
-            } else if (peer == null || peer.node.processId() != node.processId()) {
+                return;
+            }
+            if (peer == null || peer.node.processId() != node.processId()) {
                 forget(member);
                 peer = new Peer(member, node, control);
                 receiver.onGreeting(peer.source, node.processId());
                 peers.put(member, peer);
-            } else if (node.kind() == Announcement.PONG) {
-                peer.answeredAt = System.nanoTime();
-                peer.unanswered.set(0);
             }
+            claims.onAnnouncement(
+                    peer,
+                    node.raftAddress(),
+                    node.kind() == Announcement.PONG,
+                    node.formatLevel() == Announcement.REFUSED);
         }
         if (node.kind() == Announcement.PING) {
             announce(member, Announcement.PONG);
         }
     }
 
-    /** Returns the node with this address that answered last: a crashed one stays in the view for a while. */
-    private @Nullable Peer peerAt(String address) {
-        Peer found = null;
-        for (Peer peer : peers.values()) {
-            if (peer.node.raftAddress().equals(address) && (found == null || peer.answeredAt - found.answeredAt > 0)) {
-                found = peer;
-            }
+    private static String describeDuplicate(String address) {
+        return "two nodes in the JGroups group have the Raft address " + address
+                + ": stop one, or give each cluster its own group (-jgroups-group, jgroupsGroup(..)) or fork stack";
+    }
+
+    /** Returns why this node takes no part, or null. */
+    private @Nullable String refusal() {
+        String duplicate = claims.refusedFor();
+        return duplicate == null
+                ? null
+                : "this node has no data and joins no cluster until it is restarted, because "
+                        + describeDuplicate(duplicate);
+    }
+
+    private boolean maySend(ByteParts frame) {
+        if (claims.maySend(PeerCodec.clusterOf(frame))) {
+            return true;
         }
-        return found;
+        String refusal = refusal();
+        if (refusal != null && !refusalLogged.getAndSet(true)) {
+            LOG.error("{}: {}", endpoint.advertised(), refusal);
+        }
+        return false;
     }
 
     @Override
     public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
-        Peer peer = peerAt(address);
-        if (peer == null) {
-            missing = true;
-        } else if (peer.answers()) {
-            (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
+        if (maySend(frame)) {
+            Peer peer = claims.holder(address);
+            if (peer == null) {
+                missing = true;
+            } else if (claims.answers(peer)) {
+                (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
+            }
         }
     }
 
+    /** Every claimant gets it, and so learns the cluster of this node. */
     @Override
     public void sendPresence(String address, @Nullable String to, ByteParts frame) {
-        send(address, to, frame, false);
+        if (maySend(frame)) {
+            List<Peer> running =
+                    claims.candidates(address).stream().filter(claims::answers).toList();
+            running.forEach(peer -> peer.control.add(FRAME.concat(frame), to));
+            if (running.isEmpty()) {
+                missing = true;
+            }
+        }
     }
 
     @Override
@@ -335,15 +368,19 @@ final class ViewCarrier extends Carrier {
 
     @Override
     public int formatLevel(String address) {
-        Peer peer = peerAt(address);
-        return peer != null && peer.answers() ? peer.node.formatLevel() : 0;
+        Peer peer = claims.holder(address);
+        return peer != null && claims.answers(peer) ? peer.node.formatLevel() : 0;
     }
 
     @Override
     public @Nullable String connectionProblem(String address) {
-        Peer peer = peerAt(address);
+        String refusal = refusal();
+        if (refusal != null) {
+            return refusal;
+        }
+        Peer peer = claims.holder(address);
         if (peer != null) {
-            return peer.answers() ? null : "it is in the JGroups view, but does not respond";
+            return claims.answers(peer) ? null : "it is in the JGroups view, but does not respond";
         }
         return address.equals(endpoint.advertised().toString())
                 ? null
