@@ -4,6 +4,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.replica.runtime.EngineChoice;
@@ -59,6 +60,7 @@ public final class RaftNodeBuilder {
     private @Nullable Tls tls;
     private @Nullable Engine engine;
     private @Nullable StackSource stack;
+    private @Nullable String group;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
     private IntSupplier freePorts = LoopbackPorts::ephemeral;
@@ -290,7 +292,7 @@ public final class RaftNodeBuilder {
 
     /**
      * Runs {@link Engine#JGROUPS_RAFT} on this channel. The node adds the Raft protocols, connects the channel to the
-     * group {@code raftqueue}, and closes it when it stops. Nodes find each other through the view, so
+     * {@link #jgroupsGroup}, and closes it when it stops. Nodes find each other through the view, so
      * {@link #raftAddress} only names this node and opens no port. Cannot be combined with {@link #tls}: encrypt in the
      * stack instead.
      *
@@ -300,6 +302,21 @@ public final class RaftNodeBuilder {
     public RaftNodeBuilder jgroupsChannel(JChannel channel) {
         this.stack = SetterChecks.once(
                 "the JGroups stack", this.stack, new StackSource.Given(Objects.requireNonNull(channel, "channel")));
+        return this;
+    }
+
+    /**
+     * Sets the JGroups group that {@link #jgroupsStack} or {@link #jgroupsChannel} connects to, which must be the same on
+     * every member. Defaults to {@code raftqueue}. Clusters that share a discovery store or a network need different
+     * groups. {@link #start} refuses it without such a stack, and with a {@code ForkChannel}, which is in the group of
+     * its main channel.
+     *
+     * @param name 1 to 128 of the characters {@code A-Z a-z 0-9 . _ -}
+     * @throws IllegalArgumentException for any other name
+     * @since 0.5.0
+     */
+    public RaftNodeBuilder jgroupsGroup(String name) {
+        this.group = SetterChecks.once("jgroupsGroup", this.group, Name.checked("jgroupsGroup", name));
         return this;
     }
 
@@ -374,7 +391,7 @@ public final class RaftNodeBuilder {
             try {
                 return ReplicatedNode.start(
                         options,
-                        new EngineChoice(engine, stack),
+                        new EngineChoice(engine, StackSource.inGroup(stack, group)),
                         electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
             } catch (UncheckedIOException e) {

@@ -138,6 +138,16 @@ public final class RaftQueueBuilder<T> {
     }
 
     /**
+     * See {@link RaftNodeBuilder#jgroupsGroup}.
+     *
+     * @since 0.5.0
+     */
+    public RaftQueueBuilder<T> jgroupsGroup(String name) {
+        node.jgroupsGroup(name);
+        return this;
+    }
+
+    /**
      * See {@link RaftNodeBuilder#maxHeapBytes}.
      *
      * @since 0.4.0

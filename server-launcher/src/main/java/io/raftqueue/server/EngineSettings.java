@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.Engine;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.File;
@@ -10,18 +11,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated -engine and -jgroups-stack.
+ * The validated -engine, -jgroups-stack and -jgroups-group.
  *
  * @param engine null for that of the data directory
  * @param stack the XML file of a JGroups stack; null for the shipped one
+ * @param group the JGroups group; null for the default
  */
-record EngineSettings(@Nullable Engine engine, @Nullable String stack) {
+record EngineSettings(@Nullable Engine engine, @Nullable String stack, @Nullable String group) {
+
+    EngineSettings(@Nullable Engine engine, @Nullable String stack) {
+        this(engine, stack, null);
+    }
 
     /** @throws CommandFailure if the values are malformed or contradict each other */
     static EngineSettings of(Flags flags, Map<String, String> environment) {
         OptionValue<String> name = OptionValue.text("engine", flags.engine, environment, "");
         OptionValue<String> stack = OptionValue.text("jgroups-stack", flags.jgroupsStack, environment, "");
         Engine engine = parse(name);
+        String group = group(OptionValue.text("jgroups-group", flags.jgroupsGroup, environment, ""), stack);
         if (stack.value().isEmpty()) {
             return new EngineSettings(engine, null);
         }
@@ -37,7 +44,22 @@ record EngineSettings(@Nullable Engine engine, @Nullable String stack) {
                     stack.source() + "=" + stack.value()
                             + " lets other machines connect, through bind_addr, multicast or diagnostics: protect it in the stack or by a firewall, and add -insecure");
         }
-        return new EngineSettings(engine, file);
+        return new EngineSettings(engine, file, group);
+    }
+
+    private static @Nullable String group(OptionValue<String> group, OptionValue<String> stack) {
+        if (group.value().isEmpty()) {
+            return null;
+        }
+        if (stack.value().isEmpty()) {
+            throw CommandFailure.usage(group.source() + "=" + group.value()
+                    + " needs your own JGroups stack: add -jgroups-stack, or leave it out");
+        }
+        try {
+            return Name.checked(group.source(), group.value());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(CommandFailure.oneLine(e));
+        }
     }
 
     private static boolean listensElsewhere(String file) {
@@ -68,6 +90,9 @@ record EngineSettings(@Nullable Engine engine, @Nullable String stack) {
         }
         if (stack != null) {
             builder.jgroupsStack(stack);
+        }
+        if (group != null) {
+            builder.jgroupsGroup(group);
         }
     }
 }

@@ -109,6 +109,13 @@ final class Flags {
     String jgroupsStack;
 
     @Option(
+            names = {"-jgroups-group", "--jgroups-group"},
+            paramLabel = "NAME",
+            description = "The group that -jgroups-stack connects to; give each cluster its own. Default: raftqueue.")
+    @Nullable
+    String jgroupsGroup;
+
+    @Option(
             names = {"-host", "--host"},
             paramLabel = "NAME,...",
             description = "Host names that browsers may use for -haddr, besides localhost and IP addresses. Other "

@@ -39,6 +39,7 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     private volatile @Nullable Engine engine;
     private volatile @Nullable String jgroupsStack;
+    private volatile @Nullable String jgroupsGroup;
     private volatile @Nullable Duration electionTimeout;
     private volatile @Nullable DataSize maxHeap;
 
@@ -48,6 +49,10 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     Optional<String> jgroupsStack() {
         return Optional.ofNullable(jgroupsStack).filter(xml -> !xml.isBlank());
+    }
+
+    Optional<String> jgroupsGroup() {
+        return Optional.ofNullable(jgroupsGroup).filter(name -> !name.isBlank());
     }
 
     Optional<Duration> electionTimeout() {
@@ -117,6 +122,8 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
         binder.bind(PREFIX.append("engine"), Bindable.of(Engine.class), handler).ifBound(value -> engine = value);
         binder.bind(PREFIX.append("jgroups-stack"), Bindable.of(String.class), handler)
                 .ifBound(value -> jgroupsStack = value);
+        binder.bind(PREFIX.append("jgroups-group"), Bindable.of(String.class), handler)
+                .ifBound(value -> jgroupsGroup = value);
         binder.bind(PREFIX.append("election-timeout"), Bindable.of(Duration.class), handler)
                 .ifBound(value -> electionTimeout = value);
         binder.bind(PREFIX.append("max-heap"), Bindable.of(DataSize.class), handler)

@@ -108,6 +108,7 @@ class ProviderConfiguration {
                     .ifPresent(node::bindAddress);
             added.engine().ifPresent(node::engine);
             added.jgroupsStack().ifPresent(node::jgroupsStack);
+            added.jgroupsGroup().ifPresent(node::jgroupsGroup);
             added.electionTimeout().ifPresent(node::electionTimeout);
             added.maxHeap().map(DataSize::toBytes).ifPresent(node::maxHeapBytes);
             tls(properties, bundles).ifPresent(node::tls);

@@ -118,6 +118,13 @@ class ModesTest {
     }
 
     @Test
+    void groupReachesTheNode() {
+        String data = "raftqueue.directory=" + directory;
+        assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.jgroups-group=shop"))
+                .hasStackTraceContaining("the JGroups group shop needs your own JGroups stack");
+    }
+
+    @Test
     void electionTimeoutReachesTheNode() throws Exception {
         String data = "raftqueue.directory=" + directory.resolve("alone");
         assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.election-timeout=5ms"))

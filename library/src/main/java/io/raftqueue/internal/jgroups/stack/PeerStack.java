@@ -18,11 +18,10 @@ import org.jgroups.stack.ProtocolStack;
 
 /** A JGroups channel with a {@link Carrier} on top of its stack, and the engine's protocols above that. */
 public final class PeerStack implements AutoCloseable {
-    private static final String CLUSTER = "raftqueue";
-
     private final JChannel channel;
     private final JChannel main;
     private final Carrier carrier;
+    private final String group;
 
     /** The protocols added to a fork stack, from the top down. It starts and stops only those it was created with. */
     private final Deque<Protocol> forked = new ArrayDeque<>();
@@ -49,10 +48,11 @@ public final class PeerStack implements AutoCloseable {
         }
     };
 
-    private PeerStack(JChannel channel, Carrier carrier) {
+    private PeerStack(JChannel channel, Carrier carrier, String group) {
         this.channel = channel;
         this.main = mainOf(channel);
         this.carrier = carrier;
+        this.group = group;
     }
 
     /** Creates the channel of a checked source. Nothing is received before {@link #connect}. */
@@ -65,7 +65,7 @@ public final class PeerStack implements AutoCloseable {
             Carrier carrier = protocols.get(0) instanceof RaftPortTransport transport
                     ? transport.listen(endpoint, receiver, source.equals(StackXml.SHIPPED))
                     : new ViewCarrier(endpoint, receiver);
-            var stack = new PeerStack(channel, carrier);
+            var stack = new PeerStack(channel, carrier, source.group());
             stack.add(List.of(carrier));
             return stack;
         } catch (Exception e) {
@@ -140,7 +140,7 @@ public final class PeerStack implements AutoCloseable {
             upward.next().start();
         }
         try {
-            channel.connect(CLUSTER);
+            channel.connect(group);
         } catch (BindException e) {
             throw new IOException(
                     "the JGroups stack cannot listen (" + e.getMessage()

@@ -5,9 +5,15 @@ import java.util.List;
 import org.jgroups.JChannel;
 import org.jgroups.fork.ForkChannel;
 import org.jgroups.stack.Protocol;
+import org.jspecify.annotations.Nullable;
 
 /** Where the channel of the jgroups-raft engine comes from. */
-public sealed interface StackSource permits StackXml, StackSource.Given {
+public sealed interface StackSource permits StackXml, StackSource.Given, StackSource.InGroup {
+    /** Returns the name of the JGroups group to connect to. */
+    default String group() {
+        return "raftqueue";
+    }
+
     /**
      * Checks the stack without opening anything.
      *
@@ -18,6 +24,51 @@ public sealed interface StackSource permits StackXml, StackSource.Given {
 
     /** Returns the channel, not yet connected. */
     JChannel open(String name, PeerEndpoint endpoint) throws Exception;
+
+    /** Whether nodes find each other by the name of their group. */
+    boolean usesGroup();
+
+    /**
+     * Returns the stack in this group.
+     *
+     * @param stack null if the user gave none
+     * @param group null for the default
+     */
+    static @Nullable StackSource inGroup(@Nullable StackSource stack, @Nullable String group) {
+        if (group == null) {
+            return stack;
+        }
+        if (stack == null) {
+            throw new IllegalStateException(
+                    "the JGroups group " + group
+                            + " needs your own JGroups stack: give jgroupsStack(..) or jgroupsChannel(..), or leave the group out");
+        }
+        return new InGroup(stack, group);
+    }
+
+    /** A stack with a group name of the user's. */
+    record InGroup(StackSource stack, String group) implements StackSource {
+        @Override
+        public void check(boolean tls) {
+            stack.check(tls);
+            if (!usesGroup()) {
+                throw new IllegalStateException("the JGroups group " + group + " would have no effect: "
+                        + (stack instanceof Given
+                                ? "a ForkChannel is in the group of its main channel; leave the group out, and give each cluster its own fork stack"
+                                : "RaftPortTransport finds members by their Raft addresses; leave the group out"));
+            }
+        }
+
+        @Override
+        public JChannel open(String name, PeerEndpoint endpoint) throws Exception {
+            return stack.open(name, endpoint);
+        }
+
+        @Override
+        public boolean usesGroup() {
+            return stack.usesGroup();
+        }
+    }
 
     /** An application's channel. */
     record Given(JChannel channel) implements StackSource {
@@ -46,6 +97,11 @@ public sealed interface StackSource permits StackXml, StackSource.Given {
         @Override
         public JChannel open(String name, PeerEndpoint endpoint) {
             return channel;
+        }
+
+        @Override
+        public boolean usesGroup() {
+            return !(channel instanceof ForkChannel);
         }
     }
 }

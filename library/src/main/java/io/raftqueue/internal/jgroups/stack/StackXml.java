@@ -45,6 +45,11 @@ public record StackXml(String location) implements StackSource {
         }
     }
 
+    @Override
+    public boolean usesGroup() {
+        return classOf(read().getProtocolStack().get(0)) != RaftPortTransport.class;
+    }
+
     /** Whether other machines may reach this stack even if the Raft address is on loopback. */
     public boolean listensElsewhere() {
         List<ProtocolConfiguration> protocols = read().getProtocolStack();
