@@ -8,9 +8,15 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jgroups.JChannel;
 import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
@@ -20,6 +26,7 @@ import org.jgroups.protocols.TP;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.DefaultThreadFactory;
 import org.jgroups.util.Util;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A stack in the XML format of JGroups. Unless it says otherwise, its transport listens on the node's Raft address, and
@@ -33,6 +40,10 @@ public record StackXml(String location) implements StackSource {
     private static final String DIAGNOSTICS = "diag.enabled";
     private static final String BIND_ADDRESS = "bind_addr";
     private static final String BIND_PORT = "bind_port";
+    private static final String INCLUDED_FILE = "file";
+    private static final int MAX_INCLUDE_DEPTH = 16;
+    private static final Pattern UNREADABLE_VALUE = Pattern.compile(
+            "Property assignment of (\\S+) in (\\S+) with original property value (.*) and converted to ");
 
     @Override
     public void check(boolean tls) {
@@ -82,9 +93,27 @@ public record StackXml(String location) implements StackSource {
             return newChannel(xml, name);
         } catch (Exception e) {
             throw new IllegalStateException(
-                    "cannot create the JGroups stack " + location + " (" + e.getMessage() + "): correct its settings",
-                    e);
+                    "cannot create the JGroups stack " + location + " (" + describe(e) + "): correct its settings", e);
         }
+    }
+
+    /** JGroups reports each value that it cannot read as "converted to null", and hides the reason in the cause. */
+    private static String describe(Exception failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        Matcher value = UNREADABLE_VALUE.matcher(String.valueOf(failure.getMessage()));
+        if (!value.lookingAt()) {
+            return failure.getMessage() + (cause.equals(failure) ? "" : ": " + cause);
+        }
+        if (value.group(3).isBlank()) {
+            return value.group(1) + " of " + value.group(2) + " is empty; give it a value, or leave it out";
+        }
+        return value.group(1) + "=\"" + value.group(3) + "\" of " + value.group(2)
+                + (cause instanceof NumberFormatException
+                        ? " is not a number; write it without separators and with a decimal point, as in 8000, 1.5s or 60K"
+                        : " is not usable: " + cause);
     }
 
     private static JChannel newChannel(ProtocolStackConfigurator xml, String name) throws Exception {
@@ -127,12 +156,13 @@ public record StackXml(String location) implements StackSource {
     ProtocolStackConfigurator read() {
         try (InputStream in = openXml()) {
             XmlNode root = XmlTree.parse(in);
-            if (root.getChildren() == null) {
-                throw new IOException("it has no protocols");
-            }
-            ProtocolStackConfigurator xml = new XmlConfigurator(XmlConfigurator.parseProtocols(root)) {};
+            var expanded = new XmlNode(root.getName());
+            expand(childrenOf(root), fileIfAny(), 0).forEach(expanded::addChild);
+            ProtocolStackConfigurator xml = new XmlConfigurator(XmlConfigurator.parseProtocols(expanded)) {};
             xml.getProtocolStack().forEach(ProtocolConfiguration::substituteVariables);
             return xml;
+        } catch (IncludeException e) {
+            throw new IllegalStateException("cannot read the JGroups stack " + location + ": " + e.getMessage(), e);
         } catch (Exception e) {
             throw new IllegalStateException(
                     "cannot read the JGroups stack " + location + " (" + e.getMessage()
@@ -141,19 +171,105 @@ public record StackXml(String location) implements StackSource {
         }
     }
 
-    private InputStream openXml() throws IOException {
-        String resource = location.replaceFirst("^classpath:/?", "");
-        if (!equals(SHIPPED) && resource.equals(location)) {
-            Path file = file();
-            if (Files.exists(file)) {
-                return Files.newInputStream(file);
+    /** Its message includes the remedy. */
+    private static final class IncludeException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        IncludeException(String message, @Nullable Throwable cause) {
+            super(message, cause);
+        }
+    }
+
+    private static Map<String, String> attributesOf(XmlNode element) {
+        return Objects.requireNonNullElse(element.getAttributes(), Map.of());
+    }
+
+    private static List<XmlNode> childrenOf(XmlNode config) throws IOException {
+        if (config.getChildren() == null) {
+            throw new IOException("it has no protocols");
+        }
+        return config.getChildren();
+    }
+
+    /**
+     * Replaces each {@code <include file="..">} of JGroups 5.5 by the protocols in that file. Its other attributes
+     * override theirs.
+     *
+     * @param from the file that has these elements; null for a resource
+     */
+    private static List<XmlNode> expand(List<XmlNode> elements, @Nullable Path from, int depth)
+            throws IncludeException {
+        List<XmlNode> protocols = new ArrayList<>();
+        for (XmlNode element : elements) {
+            if (!element.getName().equals("include")) {
+                protocols.add(element);
+                continue;
             }
-            if (isSampleOfJGroups(resource)) {
-                throw new IOException("there is no file " + file.toAbsolutePath()
-                        + "; for the resource in the jar of JGroups, write classpath:" + resource);
+            Map<String, String> overrides = new HashMap<>(attributesOf(element));
+            String name = Util.substituteVariable(overrides.remove(INCLUDED_FILE));
+            if (name == null || name.isBlank()) {
+                throw new IncludeException(
+                        "an <include> names no file: set its file attribute, and any property that it refers to", null);
+            }
+            for (XmlNode protocol : include(name, from, depth + 1)) {
+                overrides.forEach(protocol::addAttribute);
+                protocols.add(protocol);
             }
         }
-        InputStream in = Util.getResourceAsStream(resource, StackXml.class);
+        return protocols;
+    }
+
+    /** Looks in the working directory, beside the including file, and on the class path. Nothing is fetched. */
+    private static List<XmlNode> include(String name, @Nullable Path from, int depth) throws IncludeException {
+        if (depth > MAX_INCLUDE_DEPTH) {
+            throw new IncludeException(name + " includes itself: remove that <include>", null);
+        }
+        try {
+            Path file = new StackXml(name).fileIfAny();
+            if (file == null && from != null && !name.contains(":") && Files.exists(from.resolveSibling(name))) {
+                file = from.resolveSibling(name);
+            }
+            try (InputStream in = file != null ? Files.newInputStream(file) : new StackXml(name).openResource()) {
+                if (in == null) {
+                    throw new IncludeException(
+                            "it includes " + name
+                                    + ", which is no file or resource: put it beside the stack's file, or correct the name",
+                            null);
+                }
+                XmlNode root = XmlTree.parse(in);
+                return expand(root.getName().equalsIgnoreCase("config") ? childrenOf(root) : List.of(root), file, depth);
+            }
+        } catch (IOException | InvalidPathException e) {
+            throw new IncludeException("it includes " + name + " (" + e.getMessage() + "): correct that file", e);
+        }
+    }
+
+    private String resource() {
+        return location.replaceFirst("^classpath:/?", "");
+    }
+
+    private boolean mayBeFile() {
+        return !equals(SHIPPED) && resource().equals(location);
+    }
+
+    private @Nullable Path fileIfAny() {
+        return mayBeFile() && Files.exists(file()) ? file() : null;
+    }
+
+    private @Nullable InputStream openResource() {
+        return Util.getResourceAsStream(resource(), StackXml.class);
+    }
+
+    private InputStream openXml() throws IOException {
+        Path file = fileIfAny();
+        if (file != null) {
+            return Files.newInputStream(file);
+        }
+        if (mayBeFile() && isSampleOfJGroups(location)) {
+            throw new IOException("there is no file " + file().toAbsolutePath()
+                    + "; for the resource in the jar of JGroups, write classpath:" + location);
+        }
+        InputStream in = openResource();
         if (in == null) {
             throw new IOException("there is no such file or resource");
         }
