@@ -42,7 +42,7 @@ record EngineSettings(@Nullable Engine engine, @Nullable String stack, @Nullable
                 && !Flags.bool("insecure", flags.insecure, environment).value()) {
             throw CommandFailure.usage(
                     stack.source() + "=" + stack.value()
-                            + " lets other machines connect, through bind_addr, multicast or diagnostics: protect it in the stack or by a firewall, and add -insecure");
+                            + " lets other machines connect, through bind_addr, multicast, a relay or diagnostics: protect it in the stack or by a firewall, and add -insecure");
         }
         return new EngineSettings(engine, file, group);
     }

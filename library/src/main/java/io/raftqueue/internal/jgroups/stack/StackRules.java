@@ -3,6 +3,7 @@ package io.raftqueue.internal.jgroups.stack;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jgroups.protocols.BasicTCP;
 import org.jgroups.protocols.TCP;
@@ -19,8 +20,10 @@ final class StackRules {
 
     // By name, because not every version of JGroups has them all.
     private static final Set<String> MULTICAST = Set.of("UDP", "MPING", "BPING");
+    private static final Set<String> LISTENING = Set.of("FD_SOCK", "FD_SOCK2", "STATE_SOCK", "SSL_KEY_EXCHANGE", "STOMP");
+    private static final Set<String> BRIDGES = Set.of("RELAY", "RELAY2", "RELAY3");
     private static final Set<String> OWN_PORT =
-            Set.of("FD_SOCK", "FD_SOCK2", "STATE_SOCK", "SSL_KEY_EXCHANGE", "MPING", "BPING", "STOMP", "RELAY");
+            Stream.of(MULTICAST, LISTENING, BRIDGES).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
     private static final Set<String> FRAGMENTATION = Set.of("Fragmentation");
 
     /** They need reliable messages, or a view before the first message. */
@@ -82,6 +85,21 @@ final class StackRules {
 
     static boolean multicasts(Class<?> protocol) {
         return isOneOf(protocol, MULTICAST);
+    }
+
+    /** Whether the protocol has a server socket of its own, at its bind_addr. */
+    static boolean listens(Class<?> protocol) {
+        return isOneOf(protocol, LISTENING);
+    }
+
+    /** Whether the protocol creates further channels, from other files. */
+    static boolean bridges(Class<?> protocol) {
+        return isOneOf(protocol, BRIDGES);
+    }
+
+    /** @param element the name of a protocol in XML, with or without its package */
+    static boolean opensPort(String element) {
+        return OWN_PORT.contains(element.substring(element.lastIndexOf('.') + 1));
     }
 
     private static boolean isOneOf(Class<?> protocol, Set<String> names) {

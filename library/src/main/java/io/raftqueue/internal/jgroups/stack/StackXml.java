@@ -22,6 +22,7 @@ import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
 import org.jgroups.conf.XmlConfigurator;
 import org.jgroups.conf.XmlNode;
+import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.TP;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.DefaultThreadFactory;
@@ -29,8 +30,8 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stack in the XML format of JGroups. Unless it says otherwise, its transport listens on the node's Raft address, and
- * diagnostics are off.
+ * A stack in the XML format of JGroups. Unless it says otherwise, its transport listens on the node's Raft address,
+ * other protocols listen on the interface of the transport, and diagnostics are off.
  *
  * @param location a file, or else a resource on the class path
  */
@@ -39,6 +40,7 @@ public record StackXml(String location) implements StackSource {
 
     private static final String DIAGNOSTICS = "diag.enabled";
     private static final String BIND_ADDRESS = "bind_addr";
+    private static final String ANY_ADDRESS = "0.0.0.0";
     private static final String BIND_PORT = "bind_port";
     private static final String INCLUDED_FILE = "file";
     private static final int MAX_INCLUDE_DEPTH = 16;
@@ -64,12 +66,41 @@ public record StackXml(String location) implements StackSource {
     /** Whether other machines may reach this stack even if the Raft address is on loopback. */
     public boolean listensElsewhere() {
         List<ProtocolConfiguration> protocols = read().getProtocolStack();
-        return hasDiagnostics(protocols)
-                || protocols.stream()
-                        .anyMatch(protocol -> StackRules.multicasts(classOf(protocol))
-                                || !protocol.getProperties()
-                                        .getOrDefault(BIND_ADDRESS, "loopback")
-                                        .matches("(?i)loopback|localhost|::1|127(\\.[0-9]+){3}"));
+        return hasDiagnostics(protocols) || protocols.stream().anyMatch(this::listensElsewhere);
+    }
+
+    private boolean listensElsewhere(ProtocolConfiguration protocol) {
+        Class<?> type = classOf(protocol);
+        // Without bind_addr, open gives it the address of the transport.
+        return StackRules.multicasts(type)
+                || StackRules.bridges(type)
+                || !isLoopback(protocol.getProperties().getOrDefault(BIND_ADDRESS, "loopback"))
+                || (FORK.class.isAssignableFrom(type)
+                        && forkStacksOf(protocol).stream().anyMatch(StackXml::listensInFork));
+    }
+
+    private static boolean isLoopback(@Nullable String address) {
+        return address != null && address.matches("(?i)loopback|localhost|::1|127(\\.[0-9]+){3}");
+    }
+
+    private List<XmlNode> forkStacksOf(ProtocolConfiguration fork) {
+        List<XmlNode> stacks = new ArrayList<>(Objects.requireNonNullElse(fork.getSubtrees(), List.of()));
+        String file = fork.getProperties().get("config");
+        try {
+            if (file != null) {
+                stacks.addAll(include(file, null, 1));
+            }
+            return stacks;
+        } catch (IncludeException e) {
+            throw new IllegalStateException("cannot read the JGroups stack " + location + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** FORK creates these protocols itself, so they do not get the address of the transport. */
+    private static boolean listensInFork(XmlNode element) {
+        return (StackRules.opensPort(element.getName()) && !isLoopback(attributesOf(element).get(BIND_ADDRESS)))
+                || (element.getChildren() != null
+                        && element.getChildren().stream().anyMatch(StackXml::listensInFork));
     }
 
     private static boolean hasDiagnostics(List<ProtocolConfiguration> protocols) {
@@ -88,6 +119,7 @@ public record StackXml(String location) implements StackSource {
             properties.put(BIND_PORT, String.valueOf(endpoint.bind().port()));
         } else {
             defaultToEndpoint(properties, endpoint);
+            defaultToTransport(xml.getProtocolStack(), properties.getOrDefault(BIND_ADDRESS, ANY_ADDRESS));
         }
         try {
             return newChannel(xml, name);
@@ -141,7 +173,7 @@ public record StackXml(String location) implements StackSource {
     private static void defaultToEndpoint(Map<String, String> properties, PeerEndpoint endpoint) {
         HostPort bind = endpoint.bind();
         HostPort advertised = endpoint.advertised();
-        if (properties.putIfAbsent(BIND_ADDRESS, bind.host().isEmpty() ? "0.0.0.0" : bind.host()) == null
+        if (properties.putIfAbsent(BIND_ADDRESS, bind.host().isEmpty() ? ANY_ADDRESS : bind.host()) == null
                 && !bind.equals(advertised)) {
             properties.putIfAbsent("external_addr", advertised.host());
         }
@@ -149,6 +181,15 @@ public record StackXml(String location) implements StackSource {
             properties.putIfAbsent("port_range", "0");
             if (bind.port() != advertised.port()) {
                 properties.putIfAbsent("external_port", String.valueOf(advertised.port()));
+            }
+        }
+    }
+
+    /** Some protocols with a port of their own would listen on all interfaces. */
+    private void defaultToTransport(List<ProtocolConfiguration> protocols, String address) {
+        for (ProtocolConfiguration protocol : protocols) {
+            if (StackRules.listens(classOf(protocol)) && !address.equals(ANY_ADDRESS)) {
+                protocol.getProperties().putIfAbsent(BIND_ADDRESS, address);
             }
         }
     }

@@ -36,6 +36,40 @@ class StackFilesTest {
         return stack.open("node01", PeerEndpoint.of(new HostPort("127.0.0.1", 1), null, null));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"FD_SOCK", "FD_SOCK2", "STOMP", "pbcast.STATE_SOCK"})
+    void protocolsListenWhereTheTransportDoes(String protocol) throws Exception {
+        StackXml stack = stack("<TCP/><LOCAL_PING/><pbcast.NAKACK2/><UNICAST3/><pbcast.STABLE/><pbcast.GMS/><"
+                + protocol + "/>");
+        assertThat(stack.listensElsewhere()).isFalse();
+        try (JChannel channel = open(stack)) {
+            Protocol top = channel.getProtocolStack().getTopProtocol();
+            assertThat(top.getValue("bind_addr")).isEqualTo(InetAddress.getByName("127.0.0.1"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "<FD_SOCK2 bind_addr='0.0.0.0'/>",
+                "<relay.RELAY2 config='relay.xml'/>",
+                "<FORK><fork-stacks><fork-stack id='a'><config><STOMP/></config></fork-stack></fork-stacks></FORK>",
+                "<include file='open.xml'/>"
+            })
+    void portsBeyondTheTransportAreFound(String protocol) throws IOException {
+        write("open.xml", "<STOMP bind_addr='0.0.0.0'/>");
+        assertThat(stack("<TCP/>" + protocol).listensElsewhere()).isTrue();
+    }
+
+    @Test
+    void forkStacksInAnotherFileAreChecked() throws IOException {
+        String forks = "<fork-stacks><fork-stack id='a'><config><STOMP/></config></fork-stack></fork-stacks>";
+        StackXml stack = stack("<TCP/><FORK config='" + write("forks.xml", forks) + "'/>");
+        assertThat(stack.listensElsewhere()).isTrue();
+        write("forks.xml", forks.replace("STOMP", "COUNTER"));
+        assertThat(stack.listensElsewhere()).isFalse();
+    }
+
     @Test
     void includesAreExpandedWithTheirOverrides() throws IOException {
         write("transport.xml", "<config><TCP bind_port='7' port_range='1'/></config>");
