@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param stack the XML file of a JGroups stack; null for the shipped one
  * @param group the JGroups group; null for the default
  */
-record EngineSettings(@Nullable Engine engine, @Nullable String stack, @Nullable String group) {
+record EngineSettings(
+        @Nullable Engine engine,
+        @Nullable String stack,
+        @Nullable String group) {
 
     EngineSettings(@Nullable Engine engine, @Nullable String stack) {
         this(engine, stack, null);

@@ -20,7 +20,8 @@ final class StackRules {
 
     // By name, because not every version of JGroups has them all.
     private static final Set<String> MULTICAST = Set.of("UDP", "MPING", "BPING");
-    private static final Set<String> LISTENING = Set.of("FD_SOCK", "FD_SOCK2", "STATE_SOCK", "SSL_KEY_EXCHANGE", "STOMP");
+    private static final Set<String> LISTENING =
+            Set.of("FD_SOCK", "FD_SOCK2", "STATE_SOCK", "SSL_KEY_EXCHANGE", "STOMP");
     private static final Set<String> BRIDGES = Set.of("RELAY", "RELAY2", "RELAY3");
     private static final Set<String> OWN_PORT =
             Stream.of(MULTICAST, LISTENING, BRIDGES).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());

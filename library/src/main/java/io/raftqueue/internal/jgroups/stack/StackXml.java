@@ -98,7 +98,8 @@ public record StackXml(String location) implements StackSource {
 
     /** FORK creates these protocols itself, so they do not get the address of the transport. */
     private static boolean listensInFork(XmlNode element) {
-        return (StackRules.opensPort(element.getName()) && !isLoopback(attributesOf(element).get(BIND_ADDRESS)))
+        return (StackRules.opensPort(element.getName())
+                        && !isLoopback(attributesOf(element).get(BIND_ADDRESS)))
                 || (element.getChildren() != null
                         && element.getChildren().stream().anyMatch(StackXml::listensInFork));
     }
@@ -278,7 +279,8 @@ public record StackXml(String location) implements StackSource {
                             null);
                 }
                 XmlNode root = XmlTree.parse(in);
-                return expand(root.getName().equalsIgnoreCase("config") ? childrenOf(root) : List.of(root), file, depth);
+                return expand(
+                        root.getName().equalsIgnoreCase("config") ? childrenOf(root) : List.of(root), file, depth);
             }
         } catch (IOException | InvalidPathException e) {
             throw new IncludeException("it includes " + name + " (" + e.getMessage() + "): correct that file", e);

@@ -199,7 +199,8 @@ final class ViewCarrier extends Carrier {
         stop();
         var sent = new CountDownLatch(nodes.size());
         ThreadFactory threads = DaemonThreads.named("raftqueue-goodbye-" + endpoint.advertised());
-        nodes.forEach(member -> threads.newThread(() -> sayGoodbye(member, sent)).start());
+        nodes.forEach(
+                member -> threads.newThread(() -> sayGoodbye(member, sent)).start());
         try {
             if (!sent.await(GOODBYE_NANOS, TimeUnit.NANOSECONDS)) {
                 LOG.debug("the JGroups stack blocks: {} members notice later that this node left", sent.getCount());
@@ -233,7 +234,8 @@ final class ViewCarrier extends Carrier {
             for (Address member : others) {
                 members.computeIfAbsent(
                         member,
-                        unused -> new FrameSender(member.toString(), frame -> unicast(member, frame.payload(), URGENT)));
+                        unused ->
+                                new FrameSender(member.toString(), frame -> unicast(member, frame.payload(), URGENT)));
             }
         }
         pings.execute(() -> {

@@ -29,7 +29,8 @@ class GroupNameTest {
             Path xml = Files.writeString(directory.resolve("stack.xml"), tcp);
             JChannel staging = Stacks.channel(tcp, sites.port(2));
             sites.startAt(1, builder -> builder.standalone().jgroupsStack(xml.toString()));
-            sites.startAt(2, builder -> builder.standalone().jgroupsGroup("staging").jgroupsChannel(staging));
+            sites.startAt(
+                    2, builder -> builder.standalone().jgroupsGroup("staging").jgroupsChannel(staging));
 
             assertThat(Stacks.channelOf(sites.node(1)).getClusterName()).isEqualTo("raftqueue");
             assertThat(staging.getClusterName()).isEqualTo("staging");

@@ -153,7 +153,9 @@ class SecondClusterTest {
 
         for (int node = 2; node <= 3; node++) {
             production.kill(node);
-            await().during(Duration.ofSeconds(4)).atMost(Stacks.TIMEOUT).untilAsserted(this::assertStagingIsInNoCluster);
+            await().during(Duration.ofSeconds(4))
+                    .atMost(Stacks.TIMEOUT)
+                    .untilAsserted(this::assertStagingIsInNoCluster);
             production.start(node);
         }
         assertProductionIsIntact();

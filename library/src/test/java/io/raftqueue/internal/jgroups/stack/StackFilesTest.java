@@ -39,8 +39,8 @@ class StackFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"FD_SOCK", "FD_SOCK2", "STOMP", "pbcast.STATE_SOCK"})
     void protocolsListenWhereTheTransportDoes(String protocol) throws Exception {
-        StackXml stack = stack("<TCP/><LOCAL_PING/><pbcast.NAKACK2/><UNICAST3/><pbcast.STABLE/><pbcast.GMS/><"
-                + protocol + "/>");
+        StackXml stack = stack(
+                "<TCP/><LOCAL_PING/><pbcast.NAKACK2/><UNICAST3/><pbcast.STABLE/><pbcast.GMS/><" + protocol + "/>");
         assertThat(stack.listensElsewhere()).isFalse();
         try (JChannel channel = open(stack)) {
             Protocol top = channel.getProtocolStack().getTopProtocol();
