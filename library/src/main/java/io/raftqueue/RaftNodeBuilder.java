@@ -10,6 +10,7 @@ import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.Clock;
@@ -59,6 +60,7 @@ public final class RaftNodeBuilder {
     private @Nullable Tls tls;
     private @Nullable Transport transport;
     private @Nullable StackSource stack;
+    private @Nullable String group;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
     private IntSupplier freePorts = LoopbackPorts::ephemeral;
@@ -300,7 +302,7 @@ public final class RaftNodeBuilder {
 
     /**
      * Uses {@link Transport#JGROUPS} with this channel. The node adds the Raft protocols, connects the channel to the
-     * group {@code raftqueue}, and closes it when it stops. Nodes find each other through the view, so
+     * {@link #jgroupsGroup}, and closes it when it stops. Nodes find each other through the view, so
      * {@link #raftAddress} only names this node and opens no port. Cannot be combined with {@link #tls}: encrypt in the
      * stack instead.
      *
@@ -310,6 +312,21 @@ public final class RaftNodeBuilder {
     public RaftNodeBuilder jgroupsChannel(JChannel channel) {
         this.stack = SetterChecks.once(
                 "the JGroups stack", this.stack, new StackSource.Given(Objects.requireNonNull(channel, "channel")));
+        return this;
+    }
+
+    /**
+     * Sets the JGroups group that {@link #jgroupsStack} or {@link #jgroupsChannel} connects to, which must be the same on
+     * every member. Defaults to {@code raftqueue}. Clusters that share a discovery store or a network need different
+     * groups. {@link #start} refuses it without such a stack, and with a {@code ForkChannel}, which is in the group of
+     * its main channel.
+     *
+     * @param name 1 to 128 of the characters {@code A-Z a-z 0-9 . _ -}
+     * @throws IllegalArgumentException for any other name
+     * @since 0.5.0
+     */
+    public RaftNodeBuilder jgroupsGroup(String name) {
+        this.group = SetterChecks.once("jgroupsGroup", this.group, Name.checked("jgroupsGroup", name));
         return this;
     }
 
@@ -384,7 +401,7 @@ public final class RaftNodeBuilder {
             try {
                 return ReplicatedNode.start(
                         options,
-                        new TransportChoice(transport, stack),
+                        new TransportChoice(transport, StackSource.inGroup(stack, group)),
                         electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
             } catch (UncheckedIOException e) {

@@ -102,7 +102,7 @@ final class Demo implements AutoCloseable {
                     List.of(),
                     List.of(),
                     null,
-                    new TransportSettings(transport, null),
+                    new TransportSettings(transport, null, null),
                     SecuritySettings.NONE));
         }
     }

@@ -4,6 +4,7 @@ import io.raftqueue.Engine;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.jgroups.stack.StackXml;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.File;
@@ -11,21 +12,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated -transport and -jgroups-stack.
+ * The validated -transport, -jgroups-stack and -jgroups-group.
  *
  * @param transport null for that of the data directory
  * @param stack the XML file of a JGroups stack; null for the shipped one
+ * @param group the JGroups group; null for the default
  */
 record TransportSettings(
-        @Nullable Transport transport, @Nullable String stack) {
+        @Nullable Transport transport,
+        @Nullable String stack,
+        @Nullable String group) {
 
     /** @throws CommandFailure if the values are malformed or contradict each other */
     static TransportSettings of(Flags flags, Map<String, String> environment) {
         OptionValue<Transport> chosen = choose(flags.transport, flags.engine, environment);
         OptionValue<String> stack = OptionValue.text("jgroups-stack", flags.jgroupsStack, environment, "");
         Transport transport = chosen == null ? null : chosen.value();
+        String group = group(OptionValue.text("jgroups-group", flags.jgroupsGroup, environment, ""), stack);
         if (stack.value().isEmpty()) {
-            return new TransportSettings(transport, null);
+            return new TransportSettings(transport, null, null);
         }
         if (chosen != null && transport == Transport.DIRECT) {
             throw CommandFailure.usage(
@@ -38,9 +43,24 @@ record TransportSettings(
                 && !Flags.bool("insecure", flags.insecure, environment).value()) {
             throw CommandFailure.usage(
                     stack.source() + "=" + stack.value()
-                            + " lets other machines connect, through bind_addr, multicast or diagnostics: protect it in the stack or by a firewall, and add -insecure");
+                            + " lets other machines connect, through bind_addr, multicast, a relay or diagnostics: protect it in the stack or by a firewall, and add -insecure");
         }
-        return new TransportSettings(transport, file);
+        return new TransportSettings(transport, file, group);
+    }
+
+    private static @Nullable String group(OptionValue<String> group, OptionValue<String> stack) {
+        if (group.value().isEmpty()) {
+            return null;
+        }
+        if (stack.value().isEmpty()) {
+            throw CommandFailure.usage(group.source() + "=" + group.value()
+                    + " needs your own JGroups stack: add -jgroups-stack, or leave it out");
+        }
+        try {
+            return Name.checked(group.source(), group.value());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(CommandFailure.oneLine(e));
+        }
     }
 
     private static boolean listensElsewhere(String file) {
@@ -89,6 +109,9 @@ record TransportSettings(
         }
         if (stack != null) {
             builder.jgroupsStack(stack);
+        }
+        if (group != null) {
+            builder.jgroupsGroup(group);
         }
     }
 }

@@ -18,11 +18,10 @@ import org.jgroups.stack.ProtocolStack;
 
 /** A JGroups channel with a {@link Carrier} on top of its stack, and the Raft protocols above that. */
 public final class PeerStack implements NodeStack {
-    private static final String CLUSTER = "raftqueue";
-
     private final JChannel channel;
     private final JChannel main;
     private final Carrier carrier;
+    private final String group;
 
     /** The protocols added to a fork stack, from the top down. It starts and stops only those it was created with. */
     private final Deque<Protocol> forked = new ArrayDeque<>();
@@ -37,10 +36,23 @@ public final class PeerStack implements NodeStack {
         }
     };
 
-    private PeerStack(JChannel channel, Carrier carrier) {
+    private volatile boolean forkDisconnected;
+
+    /** Tells the node's own fork channel from the others on its fork stack. */
+    private final ChannelListener forkListener = new ChannelListener() {
+        @Override
+        public void channelDisconnected(JChannel disconnected) {
+            forkDisconnected = true;
+            onDisconnect.run();
+            carrier.leave();
+        }
+    };
+
+    private PeerStack(JChannel channel, Carrier carrier, String group) {
         this.channel = channel;
         this.main = mainOf(channel);
         this.carrier = carrier;
+        this.group = group;
     }
 
     /** Creates the channel of a checked source. Nothing is received before {@link #connect}. */
@@ -53,7 +65,7 @@ public final class PeerStack implements NodeStack {
             Carrier carrier = protocols.get(0) instanceof RaftPortTransport transport
                     ? transport.listen(endpoint, receiver, source.equals(StackXml.SHIPPED))
                     : new ViewCarrier(endpoint, receiver);
-            var stack = new PeerStack(channel, carrier);
+            var stack = new PeerStack(channel, carrier, source.group());
             stack.add(List.of(carrier));
             return stack;
         } catch (Exception e) {
@@ -131,7 +143,7 @@ public final class PeerStack implements NodeStack {
             upward.next().start();
         }
         try {
-            channel.connect(CLUSTER);
+            channel.connect(group);
         } catch (BindException e) {
             throw new IOException(
                     "the JGroups stack cannot listen (" + e.getMessage()
@@ -141,12 +153,18 @@ public final class PeerStack implements NodeStack {
         this.onDisconnect = onDisconnect;
         carrier.onDisconnect(onDisconnect);
         main.addChannelListener(mainListener);
+        if (channel instanceof ForkChannel) {
+            channel.addChannelListener(forkListener);
+        }
     }
 
     @Override
     public synchronized void close() {
         main.removeChannelListener(mainListener);
-        channel.close();
+        if (!forkDisconnected) { // two threads that close one fork channel destroy the stack under the others
+            channel.close();
+        }
+        channel.removeChannelListener(forkListener);
         while (!forked.isEmpty()) {
             Protocol protocol = forked.pop();
             protocol.stop();

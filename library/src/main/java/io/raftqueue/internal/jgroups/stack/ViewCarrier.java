@@ -2,18 +2,25 @@ package io.raftqueue.internal.jgroups.stack;
 
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Event;
@@ -27,18 +34,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view, and
- * frames are ordinary reliable unicasts. Nothing is sent to a node that has stopped answering, because the stack would
- * keep it all for retransmission. Thread-safe.
+ * The carrier on an application's own transport. Nodes announce their Raft addresses to the members of the view,
+ * and {@link AddressClaims} decides which one holds each.
+ *
+ * <p>Any call into the stack may block, so each member has its own sending threads. Bulk frames are ordinary unicasts,
+ * because they need order, flow control and all their fragments. Everything else is small and is repeated if it is
+ * lost, so it bypasses retransmission, flow control and the application's messages. Nothing is sent to a node that has
+ * stopped answering, because the stack would keep it all for retransmission. Thread-safe.
  */
 @MBean(description = "Carries RaftQueue's messages to members of the view")
 final class ViewCarrier extends Carrier {
     private static final Logger LOG = LoggerFactory.getLogger(ViewCarrier.class);
     private static final long PING_MILLIS = 500;
-    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Members of the view that run no node may log each ping, so they get few. */
     private static final int PINGS_PER_SEARCH = 10;
+
+    /** A {@link Announcement#GOODBYE} may be lost, and on a fork channel no view follows it. */
+    private static final int PINGS_UNTIL_FORGOTTEN = 120;
+
+    private static final long GOODBYE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Each unordered frame has a thread of the stack's pool, which a busy node must not use up. */
+    private static final int MAX_UNORDERED_RECEIVERS = 16;
+
+    private static final Message.Flag[] URGENT = {Message.Flag.OOB, Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC};
 
     private static final ByteParts FRAME = ByteParts.of(new byte[] {Announcement.FRAME});
 
@@ -49,13 +69,19 @@ final class ViewCarrier extends Carrier {
     /** Changed only while it is locked. */
     private final Map<Address, Peer> peers = new ConcurrentHashMap<>();
 
+    /** The senders of urgent messages to the other members of the view. Changed only while {@link #peers} is locked. */
+    private final Map<Address, FrameSender> members = new ConcurrentHashMap<>();
+
+    private final AddressClaims<Peer> claims;
+    private final AtomicBoolean refusalLogged = new AtomicBoolean();
+    private final LimitedWarnings duplicateWarnings = new LimitedWarnings(1, LOG::warn);
+    private final Semaphore unorderedReceivers = new Semaphore(MAX_UNORDERED_RECEIVERS);
     private final ScheduledThreadPoolExecutor pings;
-    private volatile List<Address> view = List.of();
 
     /** Whether a frame had no receiver since the last search. */
     private volatile boolean missing;
 
-    /** Confined to the thread of {@link #pings}. */
+    /** Counts from the last view. Confined to the thread of {@link #pings}. */
     private long ticks;
 
     /** A node in the view. */
@@ -67,24 +93,19 @@ final class ViewCarrier extends Carrier {
 
         final FrameSender control;
         final FrameSender bulk;
-        volatile long answeredAt = System.nanoTime();
 
-        Peer(Address member, Announcement node) {
+        Peer(Address member, Announcement node, FrameSender control) {
             this.node = node;
             this.source = new HostPort("process-" + Long.toHexString(node.processId()), 1);
-            this.control =
-                    new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload(), Message.Flag.NO_FC));
+            this.control = control;
             this.bulk = new FrameSender(node.raftAddress(), frame -> unicast(member, frame.payload()));
-        }
-
-        boolean answers() {
-            return System.nanoTime() - answeredAt < SILENCE_NANOS;
         }
     }
 
     ViewCarrier(PeerEndpoint endpoint, PeerPort.Listener receiver) {
         this.endpoint = endpoint;
         this.receiver = receiver;
+        this.claims = new AddressClaims<>(endpoint.advertised().toString());
         this.pings = new ScheduledThreadPoolExecutor(
                 1,
                 DaemonThreads.named("raftqueue-pings-" + endpoint.advertised()),
@@ -104,16 +125,28 @@ final class ViewCarrier extends Carrier {
     }
 
     private void tick() {
+        String duplicate = claims.onPing();
+        if (duplicate != null) {
+            duplicateWarnings.add(describeDuplicate(duplicate), System.nanoTime());
+        }
+        synchronized (peers) {
+            peers.forEach((member, peer) -> {
+                if (claims.unanswered(peer) > PINGS_UNTIL_FORGOTTEN) {
+                    forget(member);
+                }
+            });
+        }
         peers.keySet().forEach(member -> announce(member, Announcement.PING));
-        if (++ticks % PINGS_PER_SEARCH == 0 && missing) {
+        // The first pings of a view are lost if the receiver does not have that view, or its encryption key, yet.
+        if (++ticks == 1 || ticks == 3 || (ticks % PINGS_PER_SEARCH == 0 && missing)) {
             missing = false;
             search();
         }
     }
 
     private void search() {
-        for (Address member : view) {
-            if (!member.equals(getTransport().getAddress()) && !peers.containsKey(member)) {
+        for (Address member : members.keySet()) {
+            if (!peers.containsKey(member)) {
                 announce(member, Announcement.PING);
             }
         }
@@ -129,16 +162,19 @@ final class ViewCarrier extends Carrier {
     }
 
     private void announce(Address member, int kind) {
-        var self = new Announcement(
-                kind,
-                endpoint.processId(),
-                CommandCodec.LEVEL,
-                endpoint.advertised().toString());
-        try {
-            unicast(member, self.encode(), Message.Flag.NO_FC);
-        } catch (RuntimeException e) {
-            warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
+        FrameSender sender = members.get(member);
+        if (sender != null) {
+            sender.add(announcement(kind), null);
         }
+    }
+
+    private ByteParts announcement(int kind) {
+        return new Announcement(
+                        kind,
+                        endpoint.processId(),
+                        claims.refusedFor() == null ? CommandCodec.LEVEL : Announcement.REFUSED,
+                        endpoint.advertised().toString())
+                .encode();
     }
 
     @Override
@@ -161,21 +197,57 @@ final class ViewCarrier extends Carrier {
     void leave() {
         List<Address> nodes = List.copyOf(peers.keySet());
         stop();
-        nodes.forEach(member -> announce(member, Announcement.GOODBYE));
+        var sent = new CountDownLatch(nodes.size());
+        ThreadFactory threads = DaemonThreads.named("raftqueue-goodbye-" + endpoint.advertised());
+        nodes.forEach(
+                member -> threads.newThread(() -> sayGoodbye(member, sent)).start());
+        try {
+            if (!sent.await(GOODBYE_NANOS, TimeUnit.NANOSECONDS)) {
+                LOG.debug("the JGroups stack blocks: {} members notice later that this node left", sent.getCount());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
-    private void onView(List<Address> members) {
-        synchronized (peers) {
-            view = pings.isShutdown() ? List.of() : members;
-            peers.keySet().stream().filter(member -> !view.contains(member)).forEach(this::forget);
+    private void sayGoodbye(Address member, CountDownLatch sent) {
+        try {
+            unicast(member, announcement(Announcement.GOODBYE), URGENT);
+        } catch (RuntimeException e) {
+            warnings.add("the JGroups stack failed to send to " + member + ": " + e, System.nanoTime());
+        } finally {
+            sent.countDown();
         }
-        pings.execute(this::search);
+    }
+
+    private void onView(List<Address> view) {
+        synchronized (peers) {
+            Set<Address> others = new HashSet<>(pings.isShutdown() ? List.of() : view);
+            others.remove(getTransport().getAddress());
+            members.forEach((member, sender) -> {
+                if (!others.contains(member)) {
+                    members.remove(member);
+                    sender.close();
+                    forget(member);
+                }
+            });
+            for (Address member : others) {
+                members.computeIfAbsent(
+                        member,
+                        unused ->
+                                new FrameSender(member.toString(), frame -> unicast(member, frame.payload(), URGENT)));
+            }
+        }
+        pings.execute(() -> {
+            ticks = 0;
+            search();
+        });
     }
 
     private void forget(Address member) {
         Peer peer = peers.remove(member);
         if (peer != null) {
-            peer.control.close();
+            claims.remove(peer);
             peer.bulk.close();
             receiver.onClosed(peer.source);
         }
@@ -188,8 +260,7 @@ final class ViewCarrier extends Carrier {
             if (payload.get(payload.position()) == Announcement.FRAME) {
                 Peer peer = peers.get(member);
                 if (peer != null) {
-                    // Never inline: the application's messages must not wait for an fsync.
-                    receiver.onFrame(peer.source, payload.position(payload.position() + 1), false);
+                    onFrame(peer, payload.position(payload.position() + 1), message.isFlagSet(Message.Flag.OOB));
                 }
             } else {
                 onAnnouncement(member, Announcement.decode(payload));
@@ -199,51 +270,97 @@ final class ViewCarrier extends Carrier {
         }
     }
 
+    private void onFrame(Peer peer, ByteBuffer frame, boolean unordered) {
+        if (!claims.mayReceive(peer, PeerCodec.clusterOf(frame)) || (unordered && !unorderedReceivers.tryAcquire())) {
+            return;
+        }
+        try {
+            receiver.onFrame(peer.source, frame, false); // the application's messages must not wait for an fsync
+        } finally {
+            if (unordered) {
+                unorderedReceivers.release();
+            }
+        }
+    }
+
     private void onAnnouncement(Address member, Announcement node) {
         synchronized (peers) {
-            if (node.kind() == Announcement.GOODBYE || !view.contains(member)) {
-                forget(member);
+            FrameSender control = members.get(member);
+            Peer peer = peers.get(member);
+            if (control == null) {
                 return;
             }
-            Peer peer = peers.get(member);
+            if (node.kind() == Announcement.GOODBYE) {
+                if (peer != null && peer.node.processId() == node.processId()) { // its successor may have overtaken it
+                    forget(member);
+                }
+                return;
+            }
             if (peer == null || peer.node.processId() != node.processId()) {
                 forget(member);
-                peer = new Peer(member, node);
+                peer = new Peer(member, node, control);
                 receiver.onGreeting(peer.source, node.processId());
                 peers.put(member, peer);
-            } else if (node.kind() == Announcement.PONG) {
-                peer.answeredAt = System.nanoTime();
             }
+            claims.onAnnouncement(
+                    peer,
+                    node.raftAddress(),
+                    node.kind() == Announcement.PONG,
+                    node.formatLevel() == Announcement.REFUSED);
         }
         if (node.kind() == Announcement.PING) {
             announce(member, Announcement.PONG);
         }
     }
 
-    /** Returns the node with this address that answered last: a crashed one stays in the view for a while. */
-    private @Nullable Peer peerAt(String address) {
-        Peer found = null;
-        for (Peer peer : peers.values()) {
-            if (peer.node.raftAddress().equals(address) && (found == null || peer.answeredAt - found.answeredAt > 0)) {
-                found = peer;
-            }
+    private static String describeDuplicate(String address) {
+        return "two nodes in the JGroups group have the Raft address " + address
+                + ": stop one, or give each cluster its own group (-jgroups-group, jgroupsGroup(..)) or fork stack";
+    }
+
+    /** Returns why this node takes no part, or null. */
+    private @Nullable String refusal() {
+        String duplicate = claims.refusedFor();
+        return duplicate == null
+                ? null
+                : "this node has no data and joins no cluster until it is restarted, because "
+                        + describeDuplicate(duplicate);
+    }
+
+    private boolean maySend(ByteParts frame) {
+        if (claims.maySend(PeerCodec.clusterOf(frame))) {
+            return true;
         }
-        return found;
+        String refusal = refusal();
+        if (refusal != null && !refusalLogged.getAndSet(true)) {
+            LOG.error("{}: {}", endpoint.advertised(), refusal);
+        }
+        return false;
     }
 
     @Override
     public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
-        Peer peer = peerAt(address);
-        if (peer == null) {
-            missing = true;
-        } else if (peer.answers()) {
-            (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
+        if (maySend(frame)) {
+            Peer peer = claims.holder(address);
+            if (peer == null) {
+                missing = true;
+            } else if (claims.answers(peer)) {
+                (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
+            }
         }
     }
 
+    /** Every claimant gets it, and so learns the cluster of this node. */
     @Override
     public void sendPresence(String address, @Nullable String to, ByteParts frame) {
-        send(address, to, frame, false);
+        if (maySend(frame)) {
+            List<Peer> running =
+                    claims.candidates(address).stream().filter(claims::answers).toList();
+            running.forEach(peer -> peer.control.add(FRAME.concat(frame), to));
+            if (running.isEmpty()) {
+                missing = true;
+            }
+        }
     }
 
     @Override
@@ -253,15 +370,19 @@ final class ViewCarrier extends Carrier {
 
     @Override
     public int formatLevel(String address) {
-        Peer peer = peerAt(address);
-        return peer != null && peer.answers() ? peer.node.formatLevel() : 0;
+        Peer peer = claims.holder(address);
+        return peer != null && claims.answers(peer) ? peer.node.formatLevel() : 0;
     }
 
     @Override
     public @Nullable String connectionProblem(String address) {
-        Peer peer = peerAt(address);
+        String refusal = refusal();
+        if (refusal != null) {
+            return refusal;
+        }
+        Peer peer = claims.holder(address);
         if (peer != null) {
-            return peer.answers() ? null : "it is in the JGroups view, but does not respond";
+            return claims.answers(peer) ? null : "it is in the JGroups view, but does not respond";
         }
         return address.equals(endpoint.advertised().toString())
                 ? null
