@@ -1,5 +1,6 @@
 package io.raftqueue.fuzz;
 
+import io.raftqueue.internal.command.CommandFuzzTargets;
 import io.raftqueue.internal.consensus.ConsensusFuzzTargets;
 import io.raftqueue.internal.http.sqs.SqsFuzzTargets;
 import io.raftqueue.internal.jgroups.stack.StackFuzzTargets;
@@ -7,7 +8,6 @@ import io.raftqueue.internal.log.DirectoryFuzzTargets;
 import io.raftqueue.internal.log.LogFuzzTargets;
 import io.raftqueue.internal.log.NodeFuzzTargets;
 import io.raftqueue.internal.net.PeerFuzzTargets;
-import io.raftqueue.internal.queue.CommandFuzzTargets;
 import io.raftqueue.internal.queue.StateFuzzTargets;
 import java.util.List;
 import java.util.Map;

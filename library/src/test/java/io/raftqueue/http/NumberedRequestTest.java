@@ -3,9 +3,9 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.http.routes.CommentRoutes;
 import io.raftqueue.internal.node.SingleNodeFixture;
-import io.raftqueue.internal.queue.Result;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

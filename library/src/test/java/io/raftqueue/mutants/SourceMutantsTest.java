@@ -148,7 +148,7 @@ class SourceMutantsTest {
                 "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.lostName = true;", "")),
         STALE_MOVE_IS_APPLIED(
                 "queue.StateScriptsTest#scripts",
-                change("queue/MoveDeadLetters", "message.entry > readAtIndex", "message.entry < 0")),
+                change("queue/DeadLetterMoves", "message.entry > command.readAtIndex()", "message.entry < 0")),
         RATE_LIMIT_WAKES_NO_CONSUMER(
                 "replica.JobSimulationTest#aLimitedQueueReachesItsRate",
                 change("queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),

@@ -1,6 +1,6 @@
 package io.raftqueue.simulation;
 
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.text.TimeText;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.wire.ByteParts;
 import java.io.DataInputStream;
 import java.io.IOException;

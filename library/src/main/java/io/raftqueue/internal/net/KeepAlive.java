@@ -1,7 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

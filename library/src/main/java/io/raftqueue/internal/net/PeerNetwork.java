@@ -1,8 +1,8 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.tls.NodeTls;
 import org.jspecify.annotations.Nullable;
 

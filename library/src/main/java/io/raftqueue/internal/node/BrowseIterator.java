@@ -1,13 +1,13 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Selection;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayDeque;
 import java.util.Iterator;

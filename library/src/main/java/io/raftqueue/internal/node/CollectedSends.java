@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
-import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.spi.SizeLimit;
 
 /** Checks new messages for one queue against the size limits of this node or client. */

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.Map;
 
 /**

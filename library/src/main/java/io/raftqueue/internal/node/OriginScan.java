@@ -2,9 +2,8 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.queue.Origin;
-import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -110,7 +109,7 @@ final class OriginScan {
 
     /** An import can store any origin, so their number needs a limit. */
     private void count(String source) {
-        if (bySource.size() < QueueState.MAX_QUEUES || sources.contains(source)) {
+        if (bySource.size() < ReplicatedQueueStats.MAX_QUEUES || sources.contains(source)) {
             bySource.merge(source, 1L, Long::sum);
         }
     }

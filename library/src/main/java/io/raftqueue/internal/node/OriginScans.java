@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentNavigableMap;

@@ -6,7 +6,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.time.Clock;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;

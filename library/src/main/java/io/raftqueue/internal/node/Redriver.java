@@ -2,14 +2,14 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.queue.CancelRedrive;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Redrive;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StartRedrive;
-import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Objects;
@@ -85,7 +85,7 @@ record Redriver(ReplicatedNode node, ReplicatedQueue<?> queue) {
             if (stored == null) {
                 return false;
             }
-            var edited = new DeliveryCommand.Rewritten(
+            var edited = new Rewritten(
                     id,
                     stored.message().bodyQueue(),
                     stored.message().body(),

@@ -7,10 +7,9 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StartRedrive;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.text.TimeText;
 
@@ -47,9 +46,9 @@ final class Refusals {
         return switch (refused.reason()) {
             case QUEUE_FULL -> queueFull(queue);
             case TOO_MANY_QUEUES ->
-                new QueueFullException(
-                        "queue " + queue + " was not created: the maximum is " + QueueState.MAX_QUEUES + " queues, or "
-                                + QueueState.DEFAULT_MAX_QUEUES + " while a member runs an older release; delete one");
+                new QueueFullException("queue " + queue + " was not created: the maximum is "
+                        + ReplicatedQueueStats.MAX_QUEUES + " queues, or " + ReplicatedQueueStats.DEFAULT_MAX_QUEUES
+                        + " while a member runs an older release; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.consensus.FollowerStatus.State;
-import io.raftqueue.internal.queue.RedriveProgress;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

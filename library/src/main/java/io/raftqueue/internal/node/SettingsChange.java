@@ -1,12 +1,12 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ConfigureOptions;
-import io.raftqueue.internal.queue.QueueMetadata;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.settings.SettingValues;
 import java.util.Map;
 import java.util.Set;

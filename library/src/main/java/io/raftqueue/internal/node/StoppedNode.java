@@ -5,11 +5,11 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Origin;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;
@@ -96,7 +96,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
             long now = clock.currentTimeMillis();
             long clusterTime = replica.clusterWallMillis(now);
             List<String> missing = new ArrayList<>();
-            for (ReplicatedQueueStats queue : replica.state().allStats()) {
+            for (ReplicatedQueueStats queue : replica.allStats()) {
                 if (queues.test(queue.name())) {
                     long lost = read(replica, queue.name(), now, clusterTime, sink);
                     if (lost > 0) {
@@ -124,7 +124,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
     public Map<String, QueueDefinition> definitions() {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
             var definitions = new TreeMap<String, QueueDefinition>();
-            for (ReplicatedQueueStats queue : replica.state().allStats()) {
+            for (ReplicatedQueueStats queue : replica.allStats()) {
                 definitions.put(queue.name(), QueueDefinition.of(queue));
             }
             return definitions;
@@ -133,12 +133,11 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
 
     /** Returns how many messages of the queue could not be read. */
     private static long read(StoppedReplica replica, String queue, long now, long clusterTime, Sink sink) {
-        String idSalt =
-                Objects.requireNonNull(replica.state().stats(queue)).metadata().idSaltText();
+        String idSalt = Objects.requireNonNull(replica.stats(queue)).metadata().idSaltText();
         long lost = 0;
         long from = 0;
         while (true) {
-            List<StoredMessage> page = replica.state().messages(queue, ALL, from, PAGE_SIZE);
+            List<StoredMessage> page = replica.messages(queue, ALL, from, PAGE_SIZE);
             for (StoredMessage message : page) {
                 MessageBody body = replica.body(message.bodyQueue(), message.body());
                 if (body == null) {
@@ -146,7 +145,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
                 } else {
                     sink.accept(
                             stored(replica, queue, message, withIdSalt(body, idSalt), now, clusterTime),
-                            message.expires() > 0 && !replica.state().hasOwnTimeToLive(queue, message.id()));
+                            message.expires() > 0 && !replica.hasOwnTimeToLive(queue, message.id()));
                 }
                 from = message.id() + 1;
             }

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.queue.ExtendExpiry;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.Result;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -1,9 +1,13 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Result.Refusal;
-import io.raftqueue.internal.queue.Result.SendOutcome;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Result.Refusal;
+import io.raftqueue.internal.command.Result.SendOutcome;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -147,7 +151,7 @@ final class AtomicSend {
         if (waiting != null
                 && waiting.hasOpenDelivery()
                 && wantsToKeep(item)
-                && queues.rules().keepsOnlyDeliverable()) {
+                && queues.rules().has(Rule.KEEPS_ONLY_DELIVERABLE)) {
             return null; // its lease has expired, but a late ack would still remove it
         }
         return waiting == null || isAcked || DeliveryRules.isExhausted(queue, waiting) ? null : waiting;
@@ -162,7 +166,8 @@ final class AtomicSend {
         if (waiting == null) {
             return wantsToKeep(item);
         }
-        long readyAt = queues.rules().keepsOnlyDeliverable() ? Math.max(batch.time, waiting.until) : batch.time;
+        long readyAt =
+                queues.rules().has(Rule.KEEPS_ONLY_DELIVERABLE) ? Math.max(batch.time, waiting.until) : batch.time;
         return wantsToKeep(item) && !waiting.hasExpired(readyAt);
     }
 
@@ -172,7 +177,7 @@ final class AtomicSend {
 
     private @Nullable Refusal validate(Settings settings, OutgoingMessage item) {
         boolean grouped = item.message().group() != null;
-        if (queues.rules().checksTimes()
+        if (queues.rules().has(Rule.CHECKS_TIMES)
                 && settings.expiresBeforeDelivery(grouped, item.delayMillis(), item.timeToLiveMillis())) {
             return Refusal.EXPIRES_FIRST;
         }

@@ -39,9 +39,9 @@ final class ChangeRuns {
         count += bodies;
     }
 
-    void dropped(QueueData queue) {
+    void dropped(long queueUid, String queue) {
         flush();
-        changes.queueDropped(queue.uid(), queue.name());
+        changes.queueDropped(queueUid, queue);
     }
 
     void secret(long secret) {

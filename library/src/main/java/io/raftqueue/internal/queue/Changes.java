@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+
 /**
  * Receives the changes made by a batch, in order, on the thread that applies it. Used to update the body index and the
  * stats, and to wake waiting callers. Adjacent changes of the same kind are coalesced into one call.

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
 import java.util.ArrayList;
 import java.util.Collection;

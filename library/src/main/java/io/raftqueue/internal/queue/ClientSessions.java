@@ -1,5 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
+import io.raftqueue.internal.command.ResultRuns;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;

@@ -1,8 +1,13 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Result.Refusal;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.ConfigureOptions.Precondition;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Result.Refusal;
+import io.raftqueue.internal.command.Setting;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +60,7 @@ final class ConfigureRules {
                 || command.settings().containsKey(Setting.TIME_TO_LIVE);
         if (changesTimes
                 && after.expiresBeforeDelivery(false, -1, -1)
-                && queues.rules().checksTimes()) {
+                && queues.rules().has(Rule.CHECKS_TIMES)) {
             return Refusal.EXPIRES_FIRST;
         }
         if (existing != null && existing.settings().isFifo() != after.isFifo()) {

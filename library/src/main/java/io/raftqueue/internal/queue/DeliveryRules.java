@@ -1,7 +1,12 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -79,7 +84,7 @@ final class DeliveryRules {
      */
     boolean processDue(QueueData queue, int dueQueues) {
         int before = processed;
-        int end = rules.isolatesQueues() ? Math.min(limit, before + Math.max(1, limit / dueQueues)) : limit;
+        int end = rules.has(Rule.ISOLATES_QUEUES) ? Math.min(limit, before + Math.max(1, limit / dueQueues)) : limit;
         TrackedMessage message = queue.tracked.nextDue(time);
         while (message != null && processed < end) {
             endLeaseOrDelay(queue, message);
@@ -273,7 +278,7 @@ final class DeliveryRules {
     private int mixesFrom(DeliveryCommand.Lease lease) {
         if (lease.forWorker()) {
             return 1;
-        } else if (lease.leaseMillis() == DeliveryCommand.Lease.INSTANT && rules.mixesInstantLeases()) {
+        } else if (lease.leaseMillis() == DeliveryCommand.Lease.INSTANT && rules.has(Rule.MIXES_INSTANT_LEASES)) {
             return 0; // its messages stay at the head, and would otherwise hide all newer ones
         }
         return lease.pipelining().isEnabled() && lease.epochMillis() > 0 ? 0 : Integer.MAX_VALUE;
@@ -571,7 +576,7 @@ final class DeliveryRules {
     }
 
     private void requeue(QueueData queue, TrackedMessage message) {
-        if (rules.recordsRequeues()) {
+        if (rules.has(Rule.RECORDS_REQUEUES)) {
             queue.lastRequeueEntry = index;
         }
         message.deliveries = 0;
@@ -682,14 +687,14 @@ final class DeliveryRules {
 
     /** Counts the end of a lease as a failure. A nack that follows the expiry of its lease is not counted again. */
     private void countFailure(QueueData queue, TrackedMessage message) {
-        if (rules.recordsFailures() && message.state == StoredState.LEASED) {
+        if (rules.has(Rule.RECORDS_FAILURES) && message.state == StoredState.LEASED) {
             queue.counters.failed++;
         }
     }
 
     private void countExpiry(QueueData queue, TrackedMessage message) {
         countFailure(queue, message);
-        if (rules.recordsEndings() && message.state == StoredState.LEASED) {
+        if (rules.has(Rule.RECORDS_ENDINGS) && message.state == StoredState.LEASED) {
             // An expired lease that is extended can expire again.
             message.expirations =
                     Math.min(message.expirations + 1, Math.min(message.deliveries, TrackedMessage.MAX_EXPIRATIONS));
@@ -700,12 +705,12 @@ final class DeliveryRules {
     private void uncount(TrackedMessage message) {
         message.fence();
         message.deliveries--;
-        message.released = rules.recordsEndings();
+        message.released = rules.has(Rule.RECORDS_ENDINGS);
         message.expirations = Math.max(0, Math.min(message.expirations, message.deliveries));
     }
 
     private long diedAt() {
-        return rules.recordsFailures() ? time : 0;
+        return rules.has(Rule.RECORDS_FAILURES) ? time : 0;
     }
 
     private void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {

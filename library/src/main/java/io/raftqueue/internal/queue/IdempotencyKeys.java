@@ -1,5 +1,8 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import java.nio.charset.StandardCharsets;
@@ -161,7 +164,7 @@ final class IdempotencyKeys {
     boolean hasReserveFor(@Nullable QueueData queue, int own, int all) {
         QueueKeys keys = queue == null ? null : byQueue.get(queue.uid());
         long remaining = (long) MAX_KEYS + RESERVE - size - all;
-        return queues.rules().isolatesQueues()
+        return queues.rules().has(Rule.ISOLATES_QUEUES)
                 && (keys == null ? 0 : keys.table.size()) + own <= RESERVE_FACTOR * remaining;
     }
 
@@ -225,7 +228,7 @@ final class IdempotencyKeys {
     /** Called when a queue's deduplication window may have changed. */
     void windowChanged(QueueData queue, long before, long time) {
         QueueKeys keys = byQueue.get(queue.uid());
-        if (keys != null && queues.rules().keysStayExpired()) {
+        if (keys != null && queues.rules().has(Rule.KEYS_STAY_EXPIRED)) {
             // Keys sent at this instant use the new window.
             keys.expiredUpTo = Math.max(keys.expiredUpTo, time - Math.max(1, before));
         }
@@ -267,7 +270,7 @@ final class IdempotencyKeys {
      * @param version the snapshot version
      */
     static IdempotencyKeys read(WireReader in, Queues queues, int version) {
-        int max = MAX_KEYS + (queues.rules().isolatesQueues() ? RESERVE : 0);
+        int max = MAX_KEYS + (queues.rules().has(Rule.ISOLATES_QUEUES) ? RESERVE : 0);
         IdempotencyKeys all = new IdempotencyKeys(queues);
         all.legacyKeys = KeyTable.read(in, 0, MAX_KEYS);
         all.size = all.legacyKeys.size();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,11 +23,6 @@ final class InterimLevels {
 
     InterimLevels(SettledDeliveries settled) {
         this.settled = settled;
-    }
-
-    /** Whether this is one of the interim levels. */
-    static boolean isInterim(int level) {
-        return level > CommandCodec.LEVEL_1 && level < CommandCodec.LEVEL_5;
     }
 
     /**

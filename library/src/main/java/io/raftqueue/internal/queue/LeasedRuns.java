@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.StoredState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.function.LongSupplier;
@@ -65,7 +69,7 @@ final class MessageBodies {
     }
 
     /** Records that a body of the range was rewritten, and releases the old copy. */
-    void rewriteInRange(long id, DeliveryCommand.Rewritten rewritten, int slot, LongSupplier uids, ChangeRuns runs) {
+    void rewriteInRange(long id, Rewritten rewritten, int slot, LongSupplier uids, ChangeRuns runs) {
         StoredMessage old = locate(id);
         if (old.bodyQueue() == rewritten.bodyQueue() && old.body() == rewritten.body()) {
             moved.recordMove(id, secondary.add(slot, uids, runs));

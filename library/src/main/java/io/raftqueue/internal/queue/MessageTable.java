@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.packed.PackedTable;
 import io.raftqueue.internal.packed.Row;

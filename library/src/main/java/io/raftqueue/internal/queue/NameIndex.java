@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.PackedTable;
 import io.raftqueue.internal.packed.Row;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Result;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

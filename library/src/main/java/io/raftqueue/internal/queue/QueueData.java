@@ -1,5 +1,17 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -174,7 +186,7 @@ final class QueueData {
         Scheduling scheduling = sending.scheduling();
         long delay = sending.delayMillis();
         long timeToLive = sending.timeToLiveMillis();
-        String group = rules.groups() ? message.group() : null;
+        String group = rules.has(Rule.GROUPS) ? message.group() : null;
         long wait = settings.delay(group != null, delay);
         long ttl = timeToLive >= 0 ? timeToLive : setting(Setting.TIME_TO_LIVE);
         boolean limited = setting(Setting.MAX_BYTES) > 0;
@@ -213,7 +225,7 @@ final class QueueData {
 
     /** Whether the message with this id was taken and may be returned. */
     private boolean isReturnable(long id, Rules rules) {
-        return range.hasPassed(id, rules.hasPrioritiesAndNames())
+        return range.hasPassed(id, rules.has(Rule.HAS_PRIORITIES_AND_NAMES))
                 && returnable.contains(id)
                 && id >= nextBody() - sent()
                 && counters.taken > 0
@@ -230,7 +242,7 @@ final class QueueData {
         TrackedMessage restored =
                 new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
         restored.group = Groups.hash(message.group());
-        if (restored.group == 0 && batch.queues.rules().hasPrioritiesAndNames()) {
+        if (restored.group == 0 && batch.queues.rules().has(Rule.HAS_PRIORITIES_AND_NAMES)) {
             restored.priority = (byte) message.priority();
             String messageName = message.name();
             if (messageName != null) {
@@ -367,7 +379,7 @@ final class QueueData {
     }
 
     /** Rewrites the body of a message in the range. Returns false if the range does not contain it. */
-    boolean rewriteInRange(DeliveryCommand.Rewritten rewritten, int slot, BatchContext batch) {
+    boolean rewriteInRange(Rewritten rewritten, int slot, BatchContext batch) {
         if (range.has(rewritten.id())) {
             bodies.rewriteInRange(rewritten.id(), rewritten, slot, batch.uids, batch.runs);
             return true;
@@ -394,7 +406,7 @@ final class QueueData {
 
     /** Whether the message was removed by an ack of this delivery. */
     boolean wasAckedBy(long id, long entry, Rules rules) {
-        return range.hasPassed(id, rules.hasPrioritiesAndNames())
+        return range.hasPassed(id, rules.has(Rule.HAS_PRIORITIES_AND_NAMES))
                 && purges.stream().noneMatch(purge -> purge.holdsDeliveryOf(id))
                 && settled.wasAckedBy(uid, id, entry);
     }
@@ -424,7 +436,7 @@ final class QueueData {
      */
     long purge(BatchContext batch) {
         Rules rules = batch.queues.rules();
-        int limit = rules.purgesInSteps() ? rules.limits().maxExpirations() : Integer.MAX_VALUE;
+        int limit = rules.has(Rule.PURGES_IN_STEPS) ? rules.limits().maxExpirations() : Integer.MAX_VALUE;
         MessageTable waiting = tracked.purge();
         long count = range.count() + waiting.size();
         for (int steps = 0; steps < limit && !range.isEmpty(); steps++) {
@@ -436,9 +448,9 @@ final class QueueData {
             releasePurged(limit, batch.runs);
         }
         counters.purged += count;
-        returnable.onPurged(rules.purgesTakenMessages() ? range.firstId() : 0, tracked.deadIds());
+        returnable.onPurged(rules.has(Rule.PURGES_TAKEN_MESSAGES) ? range.firstId() : 0, tracked.deadIds());
         batch.queues.recentTakes.drop(uid);
-        if (rules.purgesFifoKeys() && settings.isFifo()) {
+        if (rules.has(Rule.PURGES_FIFO_KEYS) && settings.isFifo()) {
             batch.sends.keys.drop(this);
         }
         return count;
@@ -471,7 +483,7 @@ final class QueueData {
         } else if (rateLimit == null) {
             rateLimit = new TokenBucket(changed, 1, time);
         } else if (!rateLimit.hasRateOf(changed)) {
-            rateLimit = rules.carriesRateCredit()
+            rateLimit = rules.has(Rule.CARRIES_RATE_CREDIT)
                     ? rateLimit.withRateOf(changed, time)
                     : new TokenBucket(changed, Math.min(1, rateLimit.tokens()), time);
         }
@@ -506,7 +518,7 @@ final class QueueData {
             runs.bodiesDropped(bodies.secondary.uid());
         }
         range.drop();
-        runs.dropped(this);
+        runs.dropped(uid, name);
     }
 
     ReplicatedQueueStats stats() {
@@ -580,7 +592,7 @@ final class QueueData {
     }
 
     StoredMessage describe(TrackedMessage message) {
-        return StoredMessage.of(message, tracked.blockedBy(message), bodies.secondary.uid());
+        return message.describe(tracked.blockedBy(message), bodies.secondary.uid());
     }
 
     /** @param tags selects the tracked messages: see {@link MessageTable} */
@@ -611,7 +623,7 @@ final class QueueData {
 
     /** Switches to the rules of level 6. */
     void upgradeToLevel6(Rules rules) {
-        if (rules.usesRuns()) {
+        if (rules.has(Rule.USES_RUNS)) {
             returnable.upgradeToLevel6(tracked.from(TrackedMessages.tags(EnumSet.allOf(StoredState.class)), 0));
         }
     }
@@ -717,7 +729,11 @@ final class QueueData {
             Queues queues,
             @Nullable InterimLevels interim) {
         ReturnableIds returnable = ReturnableIds.read(
-                in, uid, range.firstId(), queues.rules().usesRuns(), interim == null ? null : queues.recentTakes);
+                in,
+                uid,
+                range.firstId(),
+                queues.rules().has(Rule.USES_RUNS),
+                interim == null ? null : queues.recentTakes);
         counters.readLevel5(in, range, queues.level());
         long nextId = range.nextId();
         MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());

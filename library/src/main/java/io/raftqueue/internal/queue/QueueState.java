@@ -1,5 +1,13 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -32,20 +40,6 @@ import org.jspecify.annotations.Nullable;
  * yields an {@link Outcome.Gap}, and an older epoch is fenced permanently.
  */
 public final class QueueState {
-    /** The limit on the number of queues. */
-    public static final int MAX_QUEUES = 10_000;
-
-    /** The limit that a state starts with, until it reaches level 8. */
-    public static final int DEFAULT_MAX_QUEUES = 1_000;
-
-    /**
-     * The number of batch results cached per session, and so the number of batches that a member may have in flight.
-     */
-    public static final int MAX_CACHED_RESULTS = 16;
-
-    /** The maximum bytes of cached results per session. The newest batch's results are kept regardless of size. */
-    public static final int MAX_CACHED_RESULT_BYTES = 64 << 10;
-
     /** The longest leaderless period that is credited to the wall clock. Equal to the maximum message delay. */
     private static final long MAX_DOWNTIME_MILLIS = Setting.DELAY.max();
 
@@ -61,7 +55,7 @@ public final class QueueState {
     private long copiedBytes;
 
     public QueueState() {
-        this(DEFAULT_MAX_QUEUES);
+        this(ReplicatedQueueStats.DEFAULT_MAX_QUEUES);
     }
 
     /**
@@ -315,7 +309,7 @@ public final class QueueState {
      *
      * @param after the search starts after the queue with this name and wraps around, so that no queue starves
      */
-    public MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
+    public DeadLetterMoves.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
         return queues.findMovableDeadLetters(after, appliedIndex, limit);
     }
 

@@ -1,5 +1,11 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
@@ -45,7 +51,7 @@ final class Queues {
     private final TreeSet<QueueData> byDue = new TreeSet<>(
             Comparator.comparingLong((QueueData queue) -> queue.indexedDue).thenComparing(QueueData::name));
 
-    /** See {@link MoveDeadLetters#isSource}. */
+    /** See {@link DeadLetterMoves#isSource}. */
     private final TreeMap<String, QueueData> moveSources = new TreeMap<>();
 
     /** The queues that have a running redrive. */
@@ -102,7 +108,7 @@ final class Queues {
         this.byLevel = byLevel;
         this.rules = byLevel.apply(level);
         this.recentTakes = new RecentTakes(rules);
-        this.bucketBudget.shared = rules.sharesBucketBudget();
+        this.bucketBudget.shared = rules.has(Rule.SHARES_BUCKET_BUDGET);
     }
 
     long secret() {
@@ -127,12 +133,12 @@ final class Queues {
         }
         level = newLevel;
         rules = byLevel.apply(level);
-        if (rules.allowsMoreQueues() && maxQueues == QueueState.DEFAULT_MAX_QUEUES) {
-            maxQueues = QueueState.MAX_QUEUES;
+        if (rules.has(Rule.ALLOWS_MORE_QUEUES) && maxQueues == ReplicatedQueueStats.DEFAULT_MAX_QUEUES) {
+            maxQueues = ReplicatedQueueStats.MAX_QUEUES;
         }
         onCountChanged();
         recentTakes = recentTakes.withRules(rules);
-        bucketBudget.shared = rules.sharesBucketBudget();
+        bucketBudget.shared = rules.has(Rule.SHARES_BUCKET_BUDGET);
     }
 
     long nextUid() {
@@ -198,39 +204,12 @@ final class Queues {
             processDue(index, time, deliveries);
         }
         for (Command command : batch.commands()) {
-            results.add(
-                    command instanceof ClientCommand clientCommand
-                            ? applyOnce(clientCommand, context)
-                            : apply(command, context));
+            results.add(CommandRules.apply(command, context));
             context.slot += command.bodies();
         }
         runs.flush();
         publishStats(changes);
         return results;
-    }
-
-    private Result apply(Command command, BatchContext context) {
-        QueueData queue = byName.get(command.queue());
-        if (queue == null && command.createsQueue()) {
-            queue = create(
-                    command.queue(), command.bodies() > 0 ? command.body(0).sentAtMillis() : 0, context.node);
-        }
-        if (queue == null) {
-            return resultForMissingQueue(command, context);
-        }
-        touched.add(queue);
-        return command.apply(queue, context);
-    }
-
-    /** Applies a client command, or returns its original result if it is a retry. */
-    private Result applyOnce(ClientCommand command, BatchContext context) {
-        Result first = clients.previousResult(command);
-        if (first != null) {
-            return revalidate(first);
-        }
-        Result result = apply(command.command(), context);
-        clients.recordResult(command, result);
-        return result;
     }
 
     /** See {@link QueueState#revalidate}. */
@@ -265,12 +244,6 @@ final class Queues {
         return open;
     }
 
-    private static Result resultForMissingQueue(Command command, BatchContext context) {
-        return command.createsQueue()
-                ? new Result.Refused(Result.Refusal.TOO_MANY_QUEUES)
-                : command.resultForMissingQueue(context);
-    }
-
     /** Adopts the secret proposed by a lease, if there is none yet. */
     void adoptSecret(long newSecret, ChangeRuns runs) {
         if (secret == 0 && newSecret > 0) {
@@ -283,7 +256,7 @@ final class Queues {
     private void processDue(long index, long time, DeliveryRules deliveries) {
         settled.evictExpired(index, time, rules.limits().maxSettledEvictions());
         List<QueueData> due = dueQueues(time);
-        if (!rules.isolatesQueues()) {
+        if (!rules.has(Rule.ISOLATES_QUEUES)) {
             due.sort(Comparator.comparing(QueueData::name));
         }
         for (QueueData queue : due) {
@@ -327,10 +300,10 @@ final class Queues {
     }
 
     /** See {@link QueueState#findMovableDeadLetters}. */
-    MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, long appliedIndex, int limit) {
+    DeadLetterMoves.@Nullable Candidates findMovableDeadLetters(String after, long appliedIndex, int limit) {
         for (var queues : List.of(moveSources.tailMap(after, false), moveSources.headMap(after, true))) {
             for (QueueData queue : queues.values()) {
-                MoveDeadLetters.Candidates found = MoveDeadLetters.candidates(queue, this, appliedIndex, limit);
+                DeadLetterMoves.Candidates found = DeadLetterMoves.candidates(queue, this, appliedIndex, limit);
                 if (found != null) {
                     return found;
                 }
@@ -362,7 +335,7 @@ final class Queues {
                 byDue.add(queue);
             }
         }
-        if (MoveDeadLetters.isSource(queue)) {
+        if (DeadLetterMoves.isSource(queue)) {
             moveSources.put(queue.name(), queue);
         } else {
             moveSources.remove(queue.name());
@@ -378,7 +351,8 @@ final class Queues {
     }
 
     private void onCountChanged() {
-        bucketBudget.manyQueues = rules.allowsMoreQueues() && byName.size() > QueueState.DEFAULT_MAX_QUEUES;
+        bucketBudget.manyQueues =
+                rules.has(Rule.ALLOWS_MORE_QUEUES) && byName.size() > ReplicatedQueueStats.DEFAULT_MAX_QUEUES;
     }
 
     /** See {@link QueueState#onRestoredFromBackup}. */
@@ -428,9 +402,9 @@ final class Queues {
      */
     static Queues read(WireReader in, int version, IntFunction<Rules> byLevel) {
         int maxQueues = (int) in.getVarint(0, Integer.MAX_VALUE, "maximum number of queues");
-        int level = InterimLevels.isInterim(version) ? CommandCodec.LEVEL_5 : version;
+        int level = CommandCodec.isInterim(version) ? CommandCodec.LEVEL_5 : version;
         Queues queues = new Queues(maxQueues, level, byLevel);
-        InterimLevels interim = InterimLevels.isInterim(version) ? new InterimLevels(queues.settled) : null;
+        InterimLevels interim = CommandCodec.isInterim(version) ? new InterimLevels(queues.settled) : null;
         queues.nextUid = in.getVarint(1, Long.MAX_VALUE, "next queue uid");
         queues.idFloor = in.getVarint(1, Long.MAX_VALUE, "id floor");
         if (level > 1) {
@@ -481,8 +455,8 @@ final class Queues {
             return null;
         }
         QueueData queue = new QueueData(name, nextUid++, idFloor, this);
-        long created = rules.recordsCreation() ? Math.max(0, epochMillis) : 0;
-        long idSalt = rules.saltsMessageIds() ? idSalt(creator, created) : 0;
+        long created = rules.has(Rule.RECORDS_CREATION) ? Math.max(0, epochMillis) : 0;
+        long idSalt = rules.has(Rule.SALTS_MESSAGE_IDS) ? idSalt(creator, created) : 0;
         queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), created, created, idSalt));
         byName.put(name, queue);
         onCountChanged();

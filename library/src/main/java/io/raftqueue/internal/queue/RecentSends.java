@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.UUID;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Iterator;
@@ -52,15 +53,15 @@ final class RecentTakes {
     private int size;
 
     RecentTakes(Rules rules) {
-        this.useRuns = rules.usesRuns();
-        this.hasNames = rules.hasPrioritiesAndNames();
+        this.useRuns = rules.has(Rule.USES_RUNS);
+        this.hasNames = rules.has(Rule.HAS_PRIORITIES_AND_NAMES);
         this.maxSize = rules.limits().maxRecentTakes();
     }
 
     /** Returns these records converted to the rules of another level. */
     RecentTakes withRules(Rules rules) {
-        if (rules.usesRuns() == useRuns) {
-            hasNames = rules.hasPrioritiesAndNames();
+        if (rules.has(Rule.USES_RUNS) == useRuns) {
+            hasNames = rules.has(Rule.HAS_PRIORITIES_AND_NAMES);
             return this;
         }
         RecentTakes converted = new RecentTakes(rules);

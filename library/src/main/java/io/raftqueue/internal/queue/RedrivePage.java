@@ -1,5 +1,14 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.MessageSizes;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +69,7 @@ public final class RedrivePage {
     private final List<Target> targets;
 
     private final List<RedriveStep.Selected> selected = new ArrayList<>();
-    private final List<DeliveryCommand.Rewritten> moved = new ArrayList<>();
+    private final List<Rewritten> moved = new ArrayList<>();
     private int examined;
     private long readBytes;
     private long movedBytes;
@@ -116,7 +125,7 @@ public final class RedrivePage {
 
     /** Returns a step that only records why a page that {@link #mayMove} has to wait, or null if that is recorded. */
     public @Nullable RedriveStep stall(RedriveStep.Shortage shortage) {
-        return state == shortage.state
+        return state == shortage.state()
                 ? null
                 : new RedriveStep(plan.queue(), basis, messages.get(0).id(), 0, List.of(), List.of(), shortage);
     }
@@ -178,7 +187,7 @@ public final class RedrivePage {
         target.messages--;
         target.bytes -= body.size();
         exceedsTarget = target.messages < 0 || target.bytes < 0;
-        moved.add(new DeliveryCommand.Rewritten(message.id(), message.bodyQueue(), message.body(), body));
+        moved.add(new Rewritten(message.id(), message.bodyQueue(), message.body(), body));
         return select(message, targetIndex);
     }
 

@@ -1,6 +1,14 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.RedriveProgress.State;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.RedriveProgress.State;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
@@ -192,7 +200,7 @@ final class RedriveTask {
             return;
         }
         steps++;
-        progress = progress.with(step.shortage().state);
+        progress = progress.with(step.shortage().state());
         long movedBefore = progress.moved();
         QueueData source = source(batch.queues);
         RedriveStep.Selected stop = source == null ? null : applyAll(step, source, batch);
@@ -229,7 +237,7 @@ final class RedriveTask {
             } else if (!selected.moves() || selected.target() >= plan.targets().size()) {
                 metUnknownOrigin = true;
                 progress = progress.plus(0, 0, 1);
-            } else if (!Redrive.isUnchanged(message, step.moved().get(body))
+            } else if (!RedriveRules.isUnchanged(message, step.moved().get(body))
                     || !move(source, selected.target(), step.moved().get(body), batch.slot + body, batch)) {
                 return selected;
             }
@@ -250,15 +258,14 @@ final class RedriveTask {
     }
 
     /** Returns whether the task may continue with the next message. */
-    private boolean move(
-            QueueData source, int targetIndex, DeliveryCommand.Rewritten message, int slot, BatchContext batch) {
+    private boolean move(QueueData source, int targetIndex, Rewritten message, int slot, BatchContext batch) {
         QueueData target = batch.queues.find(plan.targets().get(targetIndex));
         int bytes = message.content().size();
-        if (target == null || Redrive.checkTarget(source, target) != null) {
+        if (target == null || RedriveRules.checkTarget(source, target) != null) {
             progress = progress.with(State.TARGET_DELETED);
         } else if (neverFits(target, bytes)) {
             skip(Groups.hash(message.content().group()));
-        } else if (Redrive.move(source, target, message, slot, batch)) {
+        } else if (RedriveRules.move(source, target, message, slot, batch)) {
             progress = progress.plus(0, 1, 0);
         } else {
             progress = progress.with(State.TARGET_FULL);

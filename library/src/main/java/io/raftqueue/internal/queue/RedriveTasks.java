@@ -1,5 +1,8 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
@@ -10,7 +13,6 @@ import java.util.stream.Stream;
 
 /** The redrives of one queue: those that are running, and the last that have ended. */
 final class RedriveTasks {
-    static final int MAX_ENDED = 10;
     private static final int PROGRESS_BYTES = 256;
 
     private final List<RedriveTask> running = new ArrayList<>(0);
@@ -75,7 +77,7 @@ final class RedriveTasks {
                 ended.add(task.progress());
             }
         }
-        ended.subList(0, Math.max(0, ended.size() - MAX_ENDED)).clear();
+        ended.subList(0, Math.max(0, ended.size() - RedriveProgress.MAX_ENDED)).clear();
         newestFirst = Stream.concat(running.stream().map(RedriveTask::progress), ended.stream())
                 .sorted(Comparator.comparingLong(RedriveProgress::id).reversed())
                 .toList();
@@ -108,7 +110,7 @@ final class RedriveTasks {
         for (int left = in.getCount(0, StartRedrive.MAX_RUNNING, 20, "number of running redrives"); left > 0; left--) {
             running.add(RedriveTask.read(queue, in));
         }
-        if (ended.size() > MAX_ENDED
+        if (ended.size() > RedriveProgress.MAX_ENDED
                 || running.stream().anyMatch(task -> task.progress().state().hasEnded())) {
             throw in.malformed("ended redrives of queue " + queue + " not allowed here");
         }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StoredState;
 import org.jspecify.annotations.Nullable;
 
 /** The delays that were running in one queue at some moment. Divides them into {@link ShortenDelays} of bounded size. */

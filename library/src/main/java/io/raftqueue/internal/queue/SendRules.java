@@ -1,11 +1,15 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Result.Refusal;
+import io.raftqueue.internal.command.Result.SendOutcome;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.SendingCommand.SendMode;
+import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.queue.AtomicSend.Keys;
-import io.raftqueue.internal.queue.Result.Refusal;
-import io.raftqueue.internal.queue.Result.SendOutcome;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
-import io.raftqueue.internal.queue.SendingCommand.SendMode;
-import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -87,7 +91,7 @@ final class SendRules {
         var send = new AtomicSend(batch, onKey, command.sendings(), position -> command.queue());
         Result.Refused refused = send.check();
         if (refused != null) {
-            boolean positioned = queues.rules().reportsRefusedPosition()
+            boolean positioned = queues.rules().has(Rule.REPORTS_REFUSED_POSITION)
                     && command.bodies() > 1
                     && refused.reason() != Refusal.QUEUE_FULL;
             return positioned ? refused : new Result.Refused(refused.reason());
@@ -137,7 +141,7 @@ final class SendRules {
     /** Returns the send that used this idempotency key within the queue's window, or null. */
     KeyTable.@Nullable Key findKey(QueueData queue, String key, long time) {
         KeyTable.Key previous = keys.find(queue, storedForm(key), time);
-        if (previous != null || !queues.rules().findsQuotedKeys()) {
+        if (previous != null || !queues.rules().has(Rule.FINDS_QUOTED_KEYS)) {
             return previous;
         }
         // Release 97e8cd0 kept the quotes of the HTTP header as part of the key, and a retry may span the upgrade.
@@ -152,7 +156,7 @@ final class SendRules {
 
     /** Marks new keys that start with a quote, so that only those of earlier levels match their unquoted form. */
     private String storedForm(String key) {
-        return queues.rules().findsQuotedKeys() && key.startsWith("\"") ? "\n" + key : key;
+        return queues.rules().has(Rule.FINDS_QUOTED_KEYS) && key.startsWith("\"") ? "\n" + key : key;
     }
 
     /** Atomically acknowledges a delivery and sends messages. Idempotent. */
@@ -177,10 +181,6 @@ final class SendRules {
         return new Result.SentEach(ids);
     }
 
-    private long fingerprint(SendingCommand.AckAndSend command) {
-        return command.fingerprint(queues.rules());
-    }
-
     /** Returns the result for a retried ack, even if its queue has been deleted; null if this is the first attempt. */
     @Nullable
     Result previousResult(SendingCommand.AckAndSend command) {
@@ -191,5 +191,21 @@ final class SendRules {
         return previous.fingerprint() == fingerprint(command)
                 ? new Result.SentEach(previous.ids())
                 : new Result.Refused(Refusal.KEY_REUSED);
+    }
+
+    /** Returns a hash of the sends, used to check that a retried command has the same ones. */
+    private long fingerprint(SendingCommand.AckAndSend command) {
+        long fingerprint = 0;
+        for (TargetedSend send : command.sends()) {
+            fingerprint = send.message().fingerprint(fingerprint, queues.rules()) * 31
+                    + send.queue().hashCode();
+            if (send.hasTimes()) {
+                long delay = send.sending().scheduling().fixedTime()
+                        ? 0
+                        : send.sending().delayMillis();
+                fingerprint = (fingerprint * 31 + delay) * 31 + send.sending().timeToLiveMillis();
+            }
+        }
+        return fingerprint;
     }
 }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -11,6 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the last applied batch of one member, and caches the results of its recent batches. */
 final class Session {
+    /**
+     * The number of batch results cached per session, and so the number of batches that a member may have in flight.
+     */
+    static final int MAX_CACHED_RESULTS = 16;
+
+    /** The maximum bytes of cached results per session. The newest batch's results are kept regardless of size. */
+    static final int MAX_CACHED_RESULT_BYTES = 64 << 10;
+
     private long epoch;
     private long lastSerial;
 
@@ -78,7 +88,7 @@ final class Session {
     static Session read(WireReader in) {
         Session session = new Session(in.getVarint(0, Long.MAX_VALUE, "epoch"));
         session.lastSerial = in.getVarint(0, Long.MAX_VALUE, "last serial");
-        int maxCount = (int) Math.min(QueueState.MAX_CACHED_RESULTS, session.lastSerial);
+        int maxCount = (int) Math.min(MAX_CACHED_RESULTS, session.lastSerial);
         int count = in.getCount(Math.min(1, maxCount), maxCount, 2, "number of cached results");
         for (int i = 0; i < count; i++) {
             byte[] encoded = in.getBytes("cached result");
@@ -98,8 +108,7 @@ final class Session {
     private void cache(byte[] encoded) {
         cached.add(encoded);
         cachedBytes += encoded.length;
-        while (cached.size() > QueueState.MAX_CACHED_RESULTS
-                || (cachedBytes > QueueState.MAX_CACHED_RESULT_BYTES && cached.size() > 1)) {
+        while (cached.size() > MAX_CACHED_RESULTS || (cachedBytes > MAX_CACHED_RESULT_BYTES && cached.size() > 1)) {
             cachedBytes -= cached.remove().length;
         }
     }

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.packed.Image;
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.SettledRecords.Settled;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -17,7 +18,7 @@ import java.util.function.IntFunction;
  * version 4 never existed.
  *
  * <pre>
- * version    byte     from 1 on: the level of the state, see {@link io.raftqueue.internal.queue.CommandBatch#level}
+ * version    byte     from 1 on: the level of the state, see {@link io.raftqueue.internal.command.CommandBatch#level}
  * index      varint   of the last applied entry
  * time       varint   the cluster wall clock at that entry
  * offset (6) varint   its offset from cluster time
@@ -44,7 +45,7 @@ import java.util.function.IntFunction;
  *              varint messages, varint bytes, (5) if several or partial: varint bytes of the largest,
  *              signed sentAt of its first message minus that of the previous bucket
  *              (6) skipped ids: see {@link MessageIdRange#skipped}, as {@link IdRuns#writeRuns} writes them
- *              (5) the other settings in the order of {@link io.raftqueue.internal.queue.Setting}
+ *              (5) the other settings in the order of {@link io.raftqueue.internal.command.Setting}
  *              (5) returnable ids: see {@link ReturnableIds#write}; varint counts of returned, acked, redelivered,
  *              dead-lettered, expired
  *              (5) bodies: varint number retained in the log, varint number of gaps, each: distance minus 1, length

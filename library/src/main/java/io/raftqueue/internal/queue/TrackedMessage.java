@@ -1,5 +1,10 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TrackedMessage {
     /** Where {@link #expirations} stops counting. It is also the mask of their bits. */
-    static final int MAX_EXPIRATIONS = 7;
+    static final int MAX_EXPIRATIONS = Result.Leased.MAX_EXPIRATIONS;
 
     final long id;
 
@@ -123,5 +128,27 @@ final class TrackedMessage {
     /** Whether the TTL has elapsed. An expired message is never delivered, although it may be removed later. */
     boolean hasExpired(long time) {
         return expires > 0 && expires <= time;
+    }
+
+    /** Returns what is reported about this message. */
+    StoredMessage describe(long blockedBy, long errorQueue) {
+        boolean dead = state.isDead();
+        return new StoredMessage(
+                id,
+                bodyQueue,
+                body,
+                state,
+                blockedBy > 0,
+                dead ? 0 : until,
+                expires,
+                deliveries,
+                deliveries == 0 ? null : holder,
+                errorBody == 0 ? 0 : errorQueue,
+                errorBody,
+                blockedBy,
+                dead ? until : 0,
+                state == StoredState.LEASED ? consumer : null,
+                priority,
+                lostName);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.queue.MessageTable.Frozen;

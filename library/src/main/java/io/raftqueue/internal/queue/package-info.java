@@ -1,14 +1,14 @@
 /**
- * The replicated state machine: the queue commands, their wire format, and the rules that apply them. It uses no clock,
- * I/O or threads. The state is confined to the Raft thread; commands and results are values that any thread may create.
+ * The replicated state machine: the state of the queues, and the rules that apply the commands of
+ * {@link io.raftqueue.internal.command} to it. Only members need it. It uses no clock, I/O or threads, and the state is
+ * confined to the Raft thread.
  *
  * <p>{@link io.raftqueue.internal.queue.QueueState} is the entry point. Read in this order:
  *
  * <ul>
- * <li>{@code Command}, {@code SendingCommand} and {@code DeliveryCommand}: the commands, each with its encoding and its
- *     effect; {@code CommandCodec}: a batch of commands as one Raft entry; {@code EncodedMessages}: the messages of a
- *     large command.
- * <li>{@code Queues}: applies a batch, command by command; {@code Session}: deduplicates batches.
+ * <li>{@code Queues}: applies a batch; {@code CommandRules}: leads each command to its queue and its rule;
+ *     {@code Session} and {@code ClientSessions}: deduplicate the batches of members and the commands of clients.
+ * <li>{@code Rule}: what differs between format levels; {@code Rules}: the rules and limits of one level.
  * <li>{@code QueueData}: one queue. Most messages are stored as a {@code MessageIdRange}, with totals per
  *     {@code BacklogBucket} in {@code Backlog} and expiry times in {@code ExpiryIndex}. Every other message has a
  *     {@code TrackedMessage} in {@code TrackedMessages}, packed into a row of a {@code MessageTable}.
@@ -16,8 +16,10 @@
  * <li>{@code DeliveryRules}: leases, acks, nacks, and the expiry of leases and delays; {@code Groups}: delivers the
  *     messages of a group one at a time.
  * <li>{@code NameIndex}: the messages with a name; {@code PurgedMessages}: finishes a large purge;
- *     {@code TokenBucket}: the rate
- *     limit; {@code MoveDeadLetters}, {@code Redrive}: dead-letter queues; {@code ConfigureRules}: settings and labels.
+ *     {@code TokenBucket}: the rate limit; {@code ConfigureRules}: settings and labels; {@code DeadlineRules}: changes
+ *     the TTLs and delays of stored messages.
+ * <li>{@code DeadLetterMoves}: into a dead-letter queue; {@code RedriveRules}: out of it, at once or as a
+ *     {@code RedriveTask}, whose steps the leader prepares from a {@code RedrivePage}.
  * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, a retry id in
  *     {@code RecentSends}, or an ack); {@code AtomicSend}: checks and stores the messages of one command.
  * <li>{@code SettledDeliveries}: which acks may be retried after a lost response. {@code InterimLevels} reads its older
@@ -31,7 +33,7 @@
  *     grows with a backlog is in a {@link io.raftqueue.internal.packed.PackedTable}, which freezes in constant time.
  * </ul>
  *
- * <p>{@code .github/CONTRIBUTING.md} explains how to add a command or a setting.
+ * <p>{@code .github/CONTRIBUTING.md} explains how to add a command or change a rule.
  *
  * <p>Invariant: the same batches at the same indexes produce the same results and the same snapshots on every member.
  * The scripts in {@code src/test/resources/scripts} illustrate the rules. {@code StateModelTest} compares the state

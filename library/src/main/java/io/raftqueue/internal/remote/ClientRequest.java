@@ -1,13 +1,13 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand.Lease;
-import io.raftqueue.internal.queue.Selection;
-import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.remote;
 
-import io.raftqueue.internal.queue.QueueStatsCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.ResultCodec;
-import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.command.QueueStatsCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
@@ -44,7 +44,7 @@ public record ProtocolResponse(
         QueueBackend.@Nullable Messages messages) {
 
     /**
-     * A message body, encoded by {@link io.raftqueue.internal.queue.MessageCodec}.
+     * A message body, encoded by {@link io.raftqueue.internal.command.MessageCodec}.
      *
      * @param queue with {@code body}, its location in the log
      */

@@ -2,9 +2,9 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
-import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.status.ReplicaView;
 import org.jspecify.annotations.Nullable;

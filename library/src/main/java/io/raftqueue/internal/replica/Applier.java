@@ -1,5 +1,10 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -7,13 +12,8 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.heap.JvmHeap;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.StoredSnapshot;
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.List;
 import java.util.UUID;

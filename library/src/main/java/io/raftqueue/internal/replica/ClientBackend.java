@@ -1,8 +1,8 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand.Lease;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.command.Result;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

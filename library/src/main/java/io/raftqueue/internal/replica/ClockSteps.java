@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.queue.RunningDelays;
-import io.raftqueue.internal.queue.ShortenDelays;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
 import java.util.Deque;

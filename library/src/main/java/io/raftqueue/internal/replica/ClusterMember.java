@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;

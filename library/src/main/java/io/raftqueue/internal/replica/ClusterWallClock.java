@@ -1,11 +1,11 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MoveDeadLetters;
-import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.queue.DeadLetterMoves;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,14 +38,14 @@ final class DeadLetterMover {
             return;
         }
         checkedAt = now;
-        MoveDeadLetters.Candidates found = core.state().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
+        DeadLetterMoves.Candidates found = core.state().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
         if (found != null && moving.mayWriteBodies(now)) { // a move writes the bodies again
             lastQueue = found.queue();
             moving.prepareAndSubmit(() -> read(found));
         }
     }
 
-    private @Nullable Command read(MoveDeadLetters.Candidates found) {
+    private @Nullable Command read(DeadLetterMoves.Candidates found) {
         List<Rewritten> moved = new ArrayList<>();
         long bytes = 0;
         for (StoredMessage message : found.messages()) {

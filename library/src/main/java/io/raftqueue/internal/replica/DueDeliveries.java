@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.DeliveryCommand.PassTime;
+import io.raftqueue.internal.command.DeliveryCommand.PassTime;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

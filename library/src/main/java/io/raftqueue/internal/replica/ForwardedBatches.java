@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.call.DiskCapacityFallback;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewrite;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
-import io.raftqueue.internal.queue.StoredMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

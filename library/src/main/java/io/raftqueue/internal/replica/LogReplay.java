@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.QueueState;
 
 /** Applies the entries of a log as a running replica would, but without consensus, sessions or callers. */

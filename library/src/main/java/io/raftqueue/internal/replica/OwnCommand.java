@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -1,16 +1,16 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.lifecycle.Supervisor;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.RedriveProgress;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Selection;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.Map;

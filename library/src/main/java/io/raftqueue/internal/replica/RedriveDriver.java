@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.RedriveStep.Shortage;
 import io.raftqueue.internal.queue.RedrivePage;
-import io.raftqueue.internal.queue.RedriveStep;
-import io.raftqueue.internal.queue.RedriveStep.Shortage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

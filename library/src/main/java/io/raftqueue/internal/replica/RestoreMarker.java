@@ -1,8 +1,8 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

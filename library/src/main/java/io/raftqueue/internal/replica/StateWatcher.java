@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import java.util.List;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.log.LogException;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.log.MessageRange;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.call.ClientSession;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import java.util.List;
 import java.util.Map;
 

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.settings;
 
 import io.raftqueue.RateLimit;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import java.math.BigInteger;

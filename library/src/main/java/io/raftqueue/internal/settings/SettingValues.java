@@ -2,8 +2,8 @@ package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RateLimit;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Setting;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumMap;

@@ -6,7 +6,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.queue.Origin;
+import io.raftqueue.internal.command.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.spi;
 
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
-import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.queue.StartRedrive;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StartRedrive;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +72,7 @@ public interface RawQueues {
     /**
      * Sends messages atomically, and returns their ids. A known key returns its first id, whatever the content.
      *
-     * @param retryId see {@link io.raftqueue.internal.queue.SendingCommand.SendMode}; ignored if a message has a key
+     * @param retryId see {@link io.raftqueue.internal.command.SendingCommand.SendMode}; ignored if a message has a key
      */
     CompletableFuture<List<Long>> send(String queue, List<OutgoingMessage> messages, @Nullable String retryId);
 
@@ -109,7 +109,7 @@ public interface RawQueues {
         LATEST,
         /** Only the latest, and for an ack only until its lease expires. Needs level 8. */
         UNEXPIRED,
-        /** See {@link io.raftqueue.internal.queue.DeliveryCommand.SettleAnyDelivery}. Before level 8, only the latest. */
+        /** See {@link io.raftqueue.internal.command.DeliveryCommand.SettleAnyDelivery}. Before level 8, only the latest. */
         ANY
     }
 

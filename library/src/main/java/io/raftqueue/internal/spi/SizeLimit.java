@@ -1,6 +1,6 @@
 package io.raftqueue.internal.spi;
 
-import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.command.MessageBody;
 import org.jspecify.annotations.Nullable;
 
 /** The limits of a node on one new message. Each interface words the refusal itself. */

@@ -2,33 +2,35 @@ package io.raftqueue.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.CancelRedrive;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ConfigureOptions;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.ExtendExpiry;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MoveDeadLetters;
+import io.raftqueue.internal.queue.DeadLetterMoves;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.Redrive;
 import io.raftqueue.internal.queue.RedrivePage;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Scheduling;
-import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.queue.ShortenDelays;
-import io.raftqueue.internal.queue.StartRedrive;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -201,14 +203,14 @@ class RestartAfterEveryCommandTest {
         private Command redrive(String queue, long uid) {
             boolean dead = random.nextInt(3) == 0;
             String target = "q" + random.nextInt(3);
-            List<DeliveryCommand.Rewritten> messages = state
+            List<Rewritten> messages = state
                     .messages(
                             queue,
                             dead ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED),
                             anyId(queue) / 2,
                             3)
                     .stream()
-                    .map(found -> new DeliveryCommand.Rewritten(found.id(), found.bodyQueue(), found.body(), message()))
+                    .map(found -> new Rewritten(found.id(), found.bodyQueue(), found.body(), message()))
                     .toList();
             return messages.isEmpty() || target.equals(queue)
                     ? new DeliveryCommand.Delete(queue, anyId(queue))
@@ -313,7 +315,7 @@ class RestartAfterEveryCommandTest {
         }
 
         private Command move(String after) {
-            MoveDeadLetters.Candidates found = state.findMovableDeadLetters(after, 3);
+            DeadLetterMoves.Candidates found = state.findMovableDeadLetters(after, 3);
             return found == null
                     ? new Command.Send(after, message())
                     : found.command(found.messages().stream()
@@ -362,19 +364,17 @@ class RestartAfterEveryCommandTest {
         }
 
         private Command rewrite(String queue, long uid) {
-            List<DeliveryCommand.Rewritten> rewritten = new ArrayList<>();
+            List<Rewritten> rewritten = new ArrayList<>();
             for (StoredMessage message : messages(queue)) {
                 boolean error = message.errorQueue() > 0 && random.nextBoolean();
                 long bodyQueue = error ? message.errorQueue() : message.bodyQueue();
                 long body = error ? message.errorBody() : message.body();
                 if (random.nextInt(3) == 0) {
                     MessageBody content = MessageCodec.decode(bodies.get(List.of(bodyQueue, body)));
-                    rewritten.add(new DeliveryCommand.Rewritten(message.id(), bodyQueue, body, content));
+                    rewritten.add(new Rewritten(message.id(), bodyQueue, body, content));
                 }
             }
-            return rewritten.isEmpty()
-                    ? new Command.Send(queue, message())
-                    : new DeliveryCommand.Rewrite(queue, uid, rewritten);
+            return rewritten.isEmpty() ? new Command.Send(queue, message()) : new Rewrite(queue, uid, rewritten);
         }
 
         @Override

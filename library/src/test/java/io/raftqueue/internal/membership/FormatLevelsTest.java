@@ -2,9 +2,9 @@ package io.raftqueue.internal.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

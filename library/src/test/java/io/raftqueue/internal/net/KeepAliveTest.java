@@ -3,7 +3,7 @@ package io.raftqueue.internal.net;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import org.junit.jupiter.api.Test;
 
 class KeepAliveTest {

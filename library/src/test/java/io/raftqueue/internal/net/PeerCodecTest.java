@@ -3,6 +3,8 @@ package io.raftqueue.internal.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.command.GoldenBytes;
+import io.raftqueue.internal.command.Mutations;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -20,8 +22,6 @@ import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
-import io.raftqueue.internal.queue.GoldenBytes;
-import io.raftqueue.internal.queue.Mutations;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

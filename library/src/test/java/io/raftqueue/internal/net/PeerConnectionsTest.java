@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.fuzz.FuzzTarget;
-import io.raftqueue.internal.queue.GoldenBytes;
+import io.raftqueue.internal.command.GoldenBytes;
 import io.raftqueue.internal.wire.ByteParts;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;

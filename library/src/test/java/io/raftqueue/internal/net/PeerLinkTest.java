@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import java.io.DataInputStream;
 import java.io.IOException;

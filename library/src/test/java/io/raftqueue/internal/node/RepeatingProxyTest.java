@@ -16,7 +16,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.access.AccessFile;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;

@@ -18,7 +18,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.time.Duration;
 import java.util.List;

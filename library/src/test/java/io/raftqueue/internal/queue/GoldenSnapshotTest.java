@@ -4,6 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.GoldenBytes;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -141,7 +158,7 @@ class GoldenSnapshotTest {
                 state,
                 6,
                 7,
-                new DeliveryCommand.Rewrite("q", 1, List.of(new DeliveryCommand.Rewritten(5, 1, 5, body))),
+                new Rewrite("q", 1, List.of(new Rewritten(5, 1, 5, body))),
                 new Command.Configure("q", Map.of(Setting.DEDUPLICATION_WINDOW, 500L)));
 
         assertPinned("v6", "everything", state);
@@ -254,8 +271,7 @@ class GoldenSnapshotTest {
     @Test
     void level8HasUnfinishedPurges() {
         QueueState state = new QueueState(
-                1_000,
-                level -> RuleVariants.with(Rules.of(level), Map.of("limits", new Rules.Limits(1, 1, 1, 1, 1, 1))));
+                1_000, level -> new Rules(Rules.of(level).enabled(), new Rules.Limits(1, 1, 1, 1, 1, 1)));
         var plain = new SendingCommand.OutgoingMessage(message(5, 3_000), -1, -1);
         var delayed = new SendingCommand.OutgoingMessage(message(5, 3_000), 9_000, -1);
         apply(state, 8, 3, new SendingCommand.SendEach("q", List.of(plain, delayed, plain, delayed, plain)));

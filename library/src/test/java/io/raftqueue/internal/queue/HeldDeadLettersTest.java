@@ -2,10 +2,23 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +68,7 @@ class HeldDeadLettersTest {
             case "rewrite" -> {
                 Rewritten first = move.moved().get(0);
                 var same = new Rewritten(1, first.bodyQueue(), first.body(), body(1, "g"));
-                apply(new DeliveryCommand.Rewrite("q", move.queueUid(), List.of(same)));
+                apply(new Rewrite("q", move.queueUid(), List.of(same)));
             }
             case "new failure" -> {
                 apply(new DeliveryCommand.Requeue("q", 1, 1));
@@ -82,7 +95,7 @@ class HeldDeadLettersTest {
             case 7 -> setTarget(target, 100L * random.nextInt(3));
             case 8 -> apply(random.nextInt(4) == 0 ? new Command.DeleteQueue(target) : new Command.Purge(target));
             case 9, 10 -> {
-                MoveDeadLetters.Candidates found = search(state);
+                DeadLetterMoves.Candidates found = search(state);
                 if (found != null) {
                     apply(prepare(found));
                 }
@@ -93,11 +106,11 @@ class HeldDeadLettersTest {
         }
     }
 
-    private static MoveDeadLetters.Candidates search(QueueState state) {
+    private static DeadLetterMoves.Candidates search(QueueState state) {
         return state.findMovableDeadLetters("", 3);
     }
 
-    private static MoveDeadLetters prepare(MoveDeadLetters.Candidates found) {
+    private static MoveDeadLetters prepare(DeadLetterMoves.Candidates found) {
         return found.command(found.messages().stream()
                 .map(message -> found.prepare(message, body(1, ""), null))
                 .toList());

@@ -3,6 +3,13 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.lang.management.ManagementFactory;

@@ -3,9 +3,23 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.lang.management.ManagementFactory;
 import java.util.Collections;
@@ -168,11 +182,11 @@ class LargeBacklogTest {
         for (; state.findPinningBodies(1, 1_000) != null; rounds++) {
             assertThat(allocatedBy(() -> state.findPinningBodies(1, 10))).isLessThan(20_000);
             QueueState.PinningBodies old = Objects.requireNonNull(state.findPinningBodies(1, 1_000));
-            apply(new DeliveryCommand.Rewrite(
+            apply(new Rewrite(
                     "big",
                     old.queueUid(),
                     old.bodies().stream()
-                            .map(at -> new DeliveryCommand.Rewritten(at.id(), at.bodyQueue(), at.body(), PLAIN))
+                            .map(at -> new Rewritten(at.id(), at.bodyQueue(), at.body(), PLAIN))
                             .toList()));
         }
 
@@ -238,7 +252,7 @@ class LargeBacklogTest {
     /** Searches several times, as the leader does, because one search reads only a part of a long backlog. */
     private List<Long> findMovable() {
         for (int i = 0; i < 3; i++) {
-            MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", 2);
+            DeadLetterMoves.Candidates found = state.findMovableDeadLetters("", 2);
             if (found != null) {
                 return found.messages().stream().map(StoredMessage::id).toList();
             }
@@ -249,12 +263,13 @@ class LargeBacklogTest {
     @Test
     void tenThousandQueuesFitFromLevel8On() {
         level = CommandCodec.LEVEL_7;
-        IntStream.range(0, QueueState.DEFAULT_MAX_QUEUES).forEach(i -> apply(new Command.Send("q" + i, PLAIN)));
+        IntStream.range(0, ReplicatedQueueStats.DEFAULT_MAX_QUEUES)
+                .forEach(i -> apply(new Command.Send("q" + i, PLAIN)));
         var refused = new Result.Refused(Result.Refusal.TOO_MANY_QUEUES);
         assertThat(apply(new Command.Send("one more", PLAIN))).isEqualTo(refused);
 
         level = CommandCodec.LEVEL_8;
-        for (int i = 0; i < QueueState.MAX_QUEUES; i++) {
+        for (int i = 0; i < ReplicatedQueueStats.MAX_QUEUES; i++) {
             apply(new Command.SendAll("q" + i, Collections.nCopies(i < 2_000 ? 200 : 1, PLAIN)));
         }
 

@@ -3,6 +3,11 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;

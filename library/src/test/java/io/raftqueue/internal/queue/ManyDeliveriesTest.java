@@ -2,6 +2,16 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;

@@ -3,6 +3,18 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredMessage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -183,7 +195,7 @@ class QueueStateTest {
         assertThat(restored.cachedTakes(OTHER)).containsExactly(new Result.Taken(uid, 3, 2));
         assertThat(restored.cachedTakes(new UUID(5, 5))).isEmpty();
 
-        for (int serial = 3; serial <= QueueState.MAX_CACHED_RESULTS + 1; serial++) {
+        for (int serial = 3; serial <= Session.MAX_CACHED_RESULTS + 1; serial++) {
             state.apply(1 + serial, 0, batch(serial), Changes.NONE);
         }
         assertThat(state.cachedTakes(NODE))
@@ -203,7 +215,7 @@ class QueueStateTest {
         assertThat(state.cachedResults(NODE, 1, last)).hasSize(10_000);
         assertThat(state.cachedResults(NODE, 1, last - 1)).hasSize(10_000);
         assertThat(state.cachedResults(NODE, 1, last - 3)).isNull();
-        assertThat(state.snapshot().length).isLessThan(QueueState.MAX_CACHED_RESULT_BYTES + 1_000);
+        assertThat(state.snapshot().length).isLessThan(Session.MAX_CACHED_RESULT_BYTES + 1_000);
     }
 
     @Test
@@ -261,8 +273,8 @@ class QueueStateTest {
 
         QueueState.PinningBodies pinning = Objects.requireNonNull(state.findPinningBodies(10_000, 10));
         assertThat(pinning.bodies()).containsExactly(new StoredMessage(1, pinning.queueUid(), 1));
-        var rewrittenBody = new DeliveryCommand.Rewritten(1, pinning.queueUid(), 1, body);
-        apply(5, new DeliveryCommand.Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
+        var rewrittenBody = new Rewritten(1, pinning.queueUid(), 1, body);
+        apply(5, new Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
 
         assertThat(removed).containsExactly(501L);
         assertThat(state.stats("orders").deliveries().headTracked())
@@ -293,11 +305,8 @@ class QueueStateTest {
         QueueState.PinningBodies old = state.findPinningBodies(100_000, 10);
         while (old != null) {
             StoredMessage one = old.bodies().get(0);
-            var rewrittenBody = new DeliveryCommand.Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
-            apply(
-                    serial++,
-                    new DeliveryCommand.Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)),
-                    Changes.NONE);
+            var rewrittenBody = new Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
+            apply(serial++, new Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)), Changes.NONE);
             rewritten++;
             old = state.findPinningBodies(100_000, 10);
         }

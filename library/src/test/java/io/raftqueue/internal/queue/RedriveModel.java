@@ -1,6 +1,14 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.RedriveProgress.State;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.RedriveProgress.State;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.queue.ReferenceModel.Message;
 import io.raftqueue.internal.queue.ReferenceModel.ModelQueue;
 import java.util.ArrayDeque;

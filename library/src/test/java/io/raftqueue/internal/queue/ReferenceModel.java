@@ -1,12 +1,32 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
-import io.raftqueue.internal.queue.Result.Refusal;
-import io.raftqueue.internal.queue.Result.SendOutcome;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
-import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Result.Refusal;
+import io.raftqueue.internal.command.Result.SendOutcome;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.SendingCommand.TargetedSend;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -642,7 +662,7 @@ final class ReferenceModel {
             return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
         }
         int moved = 0;
-        for (DeliveryCommand.Rewritten item : redrive.messages()) {
+        for (Rewritten item : redrive.messages()) {
             Message message = queue.messages.get(item.id());
             Set<StoredState> states =
                     redrive.dead() ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED);
@@ -678,7 +698,7 @@ final class ReferenceModel {
             return new Result.Done();
         }
         List<String> heldGroups = new ArrayList<>();
-        for (DeliveryCommand.Rewritten item : move.moved()) {
+        for (Rewritten item : move.moved()) {
             Message message = queue.messages.get(item.id());
             if (message == null || (message.state != StoredState.FAILED && message.state != StoredState.REJECTED)) {
                 continue;
@@ -827,7 +847,7 @@ final class ReferenceModel {
             dead.forEach(message -> queue.messages.remove(message.id));
             queue.purged += dead.size();
             return new Result.Purged(dead.size());
-        } else if (command instanceof DeliveryCommand.Rewrite rewrite) {
+        } else if (command instanceof Rewrite rewrite) {
             if (rewrite.queueUid() == queue.uid) {
                 rewrite.rewritten().forEach(item -> rewrite(queue, item));
             }
@@ -1566,7 +1586,7 @@ final class ReferenceModel {
         return true;
     }
 
-    private void rewrite(ModelQueue queue, DeliveryCommand.Rewritten item) {
+    private void rewrite(ModelQueue queue, Rewritten item) {
         Message message = queue.messages.get(item.id());
         if (message == null) {
             return;

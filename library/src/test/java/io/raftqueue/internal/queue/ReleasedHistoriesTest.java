@@ -2,6 +2,29 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.CommandTag;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -120,7 +143,7 @@ class ReleasedHistoriesTest {
         script.send("q1", 2, Map.of(ReservedHeaders.GROUP, "g"));
         script.rejectNext("q1");
         script.rejectNext("q1");
-        MoveDeadLetters.Candidates found = script.state.findMovableDeadLetters("", 2);
+        DeadLetterMoves.Candidates found = script.state.findMovableDeadLetters("", 2);
         Command move = found.command(found.messages().stream()
                 .map(dead -> found.prepare(dead, Script.body(Map.of(ReservedHeaders.GROUP, "g")), "broken"))
                 .toList());
@@ -415,8 +438,8 @@ class ReleasedHistoriesTest {
             Set<StoredState> states = dead
                     ? EnumSet.of(StoredState.FAILED, StoredState.REJECTED)
                     : EnumSet.of(StoredState.READY, StoredState.DELAYED);
-            List<DeliveryCommand.Rewritten> messages = state.messages(queue, states, 0, 3).stream()
-                    .map(item -> new DeliveryCommand.Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
+            List<Rewritten> messages = state.messages(queue, states, 0, 3).stream()
+                    .map(item -> new Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
                     .toList();
             return messages.isEmpty()
                     ? new DeliveryCommand.PassTime(queue)
@@ -534,7 +557,7 @@ class ReleasedHistoriesTest {
         }
 
         private Command moveDeadLetters() {
-            MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", size);
+            DeadLetterMoves.Candidates found = state.findMovableDeadLetters("", size);
             if (found == null) {
                 return settle();
             }
@@ -638,12 +661,11 @@ class ReleasedHistoriesTest {
             if (subset.isEmpty() || stats == null) {
                 return new DeliveryCommand.PassTime(queue);
             }
-            return new DeliveryCommand.Rewrite(
+            return new Rewrite(
                     queue,
                     stats.uid(),
                     subset.stream()
-                            .map(item -> new DeliveryCommand.Rewritten(
-                                    item.id(), item.bodyQueue(), item.body(), message(null)))
+                            .map(item -> new Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
                             .toList());
         }
 

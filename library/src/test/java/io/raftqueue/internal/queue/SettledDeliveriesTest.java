@@ -3,7 +3,7 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.wire.WireReader;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.fuzz.FuzzTarget;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.GoldenBytes;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,7 @@ public final class StateFuzzTargets {
                 seeds,
                 bytes -> {
                     byte[] written = QueueState.restore(bytes).snapshot();
-                    return InterimLevels.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
+                    return CommandCodec.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);
     }

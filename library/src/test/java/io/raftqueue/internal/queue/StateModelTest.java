@@ -2,7 +2,33 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.GoldenCommandsTest;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Mutations;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -146,13 +172,14 @@ class StateModelTest {
 
         @Override
         public Rules apply(int level) {
-            Rules defaults = Rules.of(level);
-            return RuleVariants.with(
-                    defaults,
-                    Map.of(
-                            "usesRuns", defaults.usesRuns() && usesRuns,
-                            "keysStayExpired", defaults.keysStayExpired() && keysStayExpired,
-                            "limits", new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3)));
+            Set<Rule> enabled = EnumSet.copyOf(Rules.of(level).enabled());
+            if (!usesRuns) {
+                enabled.remove(Rule.USES_RUNS);
+            }
+            if (!keysStayExpired) {
+                enabled.remove(Rule.KEYS_STAY_EXPIRED);
+            }
+            return new Rules(enabled, new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3));
         }
     }
 
@@ -291,7 +318,7 @@ class StateModelTest {
             if (old.epoch() < state.sessions().get(node(member)).epoch()) {
                 assertThat(outcome).isInstanceOf(Outcome.Fenced.class);
             } else {
-                List<Result> kept = back < QueueState.MAX_CACHED_RESULTS ? old.results() : null;
+                List<Result> kept = back < Session.MAX_CACHED_RESULTS ? old.results() : null;
                 assertThat(outcome).isEqualTo(new Outcome.Duplicate(kept));
             }
         }
@@ -705,13 +732,12 @@ class StateModelTest {
             ReplicatedQueueStats stats = state.stats(queue);
             var body = new MessageBody(
                     new byte[(int) (index % 5)], "text/plain", Map.of(":priority", "" + index % 3), 0, null);
-            List<DeliveryCommand.Rewritten> messages = new ArrayList<>();
+            List<Rewritten> messages = new ArrayList<>();
             for (StoredMessage message : state.messages(queue, EnumSet.allOf(StoredState.class), 0, 4)) {
                 long stale = (index + message.id()) % 11 == 0 ? 1 : 0;
-                messages.add(
-                        new DeliveryCommand.Rewritten(message.id(), message.bodyQueue(), message.body() + stale, body));
+                messages.add(new Rewritten(message.id(), message.bodyQueue(), message.body() + stale, body));
             }
-            messages.add(new DeliveryCommand.Rewritten(1, 1, 1, body));
+            messages.add(new Rewritten(1, 1, 1, body));
             String target = "q" + index / 4 % 3;
             return new Redrive(
                     queue,
@@ -764,7 +790,7 @@ class StateModelTest {
 
         /** Prepares a move as the leader does, and returns it or one of those before. */
         private Command move(String after) {
-            MoveDeadLetters.Candidates found = state.findMovableDeadLetters(after, 3);
+            DeadLetterMoves.Candidates found = state.findMovableDeadLetters(after, 3);
             if (found != null) {
                 moves.add(found.command(found.messages().stream()
                         .map(message ->
@@ -860,15 +886,13 @@ class StateModelTest {
                 return new DeliveryCommand.PassTime(name);
             }
             boolean ofError = message.error != null && random.nextBoolean();
-            return new DeliveryCommand.Rewrite(
+            return new Rewrite(
                     name,
                     queue.uid,
                     List.of(
                             ofError
-                                    ? new DeliveryCommand.Rewritten(
-                                            message.id, queue.secondaryUid, message.errorBody, message.error)
-                                    : new DeliveryCommand.Rewritten(
-                                            message.id, message.bodyQueue, message.body, message.content)));
+                                    ? new Rewritten(message.id, queue.secondaryUid, message.errorBody, message.error)
+                                    : new Rewritten(message.id, message.bodyQueue, message.body, message.content)));
         }
 
         private Long limit(long step) {

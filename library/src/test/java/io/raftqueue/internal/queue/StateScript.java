@@ -1,7 +1,30 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
-import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.CancelRedrive;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.ConfigureOptions.Precondition;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
@@ -290,12 +313,11 @@ final class StateScript implements Changes {
 
     private Command redrive(String[] words, boolean dead) {
         String queue = words[1];
-        List<DeliveryCommand.Rewritten> messages = new ArrayList<>();
+        List<Rewritten> messages = new ArrayList<>();
         for (String word : List.of(words).subList(3, words.length)) {
             String[] parts = word.split("/", 2);
             long id = Long.parseLong(parts[0]);
-            messages.add(new DeliveryCommand.Rewritten(
-                    id, uid(queue), id, sending(parts[1]).message()));
+            messages.add(new Rewritten(id, uid(queue), id, sending(parts[1]).message()));
         }
         return new Redrive(queue, uid(queue), dead, words[2], messages);
     }
@@ -377,7 +399,7 @@ final class StateScript implements Changes {
     }
 
     private String prepareMove() {
-        MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", 100);
+        DeadLetterMoves.Candidates found = state.findMovableDeadLetters("", 100);
         if (found == null) {
             return "none";
         }

@@ -2,6 +2,8 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.GoldenCommandsTest;
+import io.raftqueue.internal.command.Rewrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
@@ -46,7 +48,7 @@ class StateScriptsTest {
         for (Path script : files()) {
             usedCommands.addAll(runScript(script));
         }
-        usedCommands.add(DeliveryCommand.Rewrite.class); // has no effect that a script could show
+        usedCommands.add(Rewrite.class); // has no effect that a script could show
         assertThat(usedCommands).containsExactlyInAnyOrder(GoldenCommandsTest.commands());
     }
 

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
-import io.raftqueue.internal.queue.Selection;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import io.raftqueue.internal.wire.WireWriter;

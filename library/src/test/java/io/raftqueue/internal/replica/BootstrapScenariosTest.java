@@ -3,8 +3,8 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.Result;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;

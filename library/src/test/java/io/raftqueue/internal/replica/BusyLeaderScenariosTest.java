@@ -3,13 +3,13 @@ package io.raftqueue.internal.replica;
 import static io.raftqueue.internal.replica.SimulatedNodes.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -3,12 +3,12 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import java.util.List;
 import java.util.Map;

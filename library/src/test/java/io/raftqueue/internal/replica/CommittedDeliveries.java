@@ -1,13 +1,14 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Setting;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -143,7 +144,7 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
                     onViolation.accept("extended: " + job + ", by a worker that does not hold the lease");
                 }
             });
-        } else if (command instanceof DeliveryCommand.Rewrite) {
+        } else if (command instanceof Rewrite) {
             rewritten += command.bodies();
         } else if (command instanceof DeliveryCommand.RequeueEdited edit
                 && result instanceof Result.Requeued requeued) {

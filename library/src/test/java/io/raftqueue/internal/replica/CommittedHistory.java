@@ -1,12 +1,12 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Entry;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.call.ClientSession;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,14 +1,16 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MoveDeadLetters;
-import io.raftqueue.internal.queue.Origin;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Scheduling;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.Scheduling;
+import io.raftqueue.internal.command.SendingCommand;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -131,10 +133,10 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
             }
         } else if (command instanceof DeliveryCommand.SettleCommand settle) {
             onSettled(settle, ((Result.Settled) result).stale().isEmpty());
-        } else if (command instanceof DeliveryCommand.Rewrite rewrite) {
+        } else if (command instanceof Rewrite rewrite) {
             rewrite.rewritten().forEach(item -> rewritten.add(List.of(item.bodyQueue(), item.body())));
         } else if (command instanceof MoveDeadLetters move) {
-            for (DeliveryCommand.Rewritten item : move.moved()) {
+            for (Rewritten item : move.moved()) {
                 Job job = jobs.get(item.id());
                 if (job.state == State.DEAD
                         && !rewritten.contains(List.of(item.bodyQueue(), item.body()))

@@ -2,11 +2,11 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;

@@ -2,13 +2,13 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;

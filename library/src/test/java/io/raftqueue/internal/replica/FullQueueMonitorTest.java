@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueMetadata;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;

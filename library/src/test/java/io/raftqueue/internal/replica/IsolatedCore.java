@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.Entry;
@@ -17,7 +18,6 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerNetwork;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.wire.ByteSource;
 import java.util.ArrayDeque;

@@ -2,10 +2,10 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

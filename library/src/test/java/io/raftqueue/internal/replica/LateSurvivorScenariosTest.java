@@ -2,8 +2,8 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.Command;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

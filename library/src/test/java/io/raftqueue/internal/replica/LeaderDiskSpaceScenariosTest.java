@@ -3,8 +3,8 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.log.LogOptions;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

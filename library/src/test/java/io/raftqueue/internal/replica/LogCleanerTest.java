@@ -2,11 +2,11 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.StoredSnapshot;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

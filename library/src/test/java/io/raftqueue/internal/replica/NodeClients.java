@@ -2,11 +2,11 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.simulation.FifoChecker;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.List;
 
 /**

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;

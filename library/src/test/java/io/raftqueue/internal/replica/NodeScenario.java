@@ -3,11 +3,11 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.JoinOutcome;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

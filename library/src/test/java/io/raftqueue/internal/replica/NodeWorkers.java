@@ -1,16 +1,16 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.replica.CommittedDeliveries.Job;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

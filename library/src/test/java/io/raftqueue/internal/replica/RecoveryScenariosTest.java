@@ -2,11 +2,11 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;

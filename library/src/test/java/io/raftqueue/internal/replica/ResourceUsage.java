@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

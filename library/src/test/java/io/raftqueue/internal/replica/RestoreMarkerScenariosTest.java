@@ -2,9 +2,9 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

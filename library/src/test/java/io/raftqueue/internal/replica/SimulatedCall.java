@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Result;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 

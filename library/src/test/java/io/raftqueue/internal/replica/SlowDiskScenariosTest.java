@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Result;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;

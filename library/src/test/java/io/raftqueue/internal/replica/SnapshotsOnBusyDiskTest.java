@@ -2,10 +2,10 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.Collections;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.EnumSet;
 import java.util.List;

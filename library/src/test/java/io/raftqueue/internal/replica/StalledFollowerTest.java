@@ -3,9 +3,9 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,9 +2,9 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Result;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.QueueSettings;
-import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.simulation.SampleSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;

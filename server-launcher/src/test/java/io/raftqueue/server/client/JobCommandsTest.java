@@ -9,7 +9,7 @@ import io.raftqueue.RateLimit;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;

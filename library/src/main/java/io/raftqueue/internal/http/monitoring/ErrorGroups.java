@@ -2,8 +2,8 @@ package io.raftqueue.internal.http.monitoring;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.http.json.JsonText;
-import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.text.ErrorPattern;
 import java.io.IOException;
 import java.time.Instant;

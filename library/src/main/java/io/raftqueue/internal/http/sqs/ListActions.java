@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.text.Name;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

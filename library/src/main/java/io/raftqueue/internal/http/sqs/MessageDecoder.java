@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Origin;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Base64;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.charset.StandardCharsets;

@@ -1,13 +1,13 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
-import io.raftqueue.internal.queue.RedriveProgress;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StartRedrive;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

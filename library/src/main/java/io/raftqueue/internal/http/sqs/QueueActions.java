@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.text.Causes;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.spi.RawQueues.Accept;
 import io.raftqueue.internal.spi.RawQueues.Settled;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import java.time.Duration;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.Name;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

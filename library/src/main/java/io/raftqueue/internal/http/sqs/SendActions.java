@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.sqs.MessageEncoder.Encoded;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

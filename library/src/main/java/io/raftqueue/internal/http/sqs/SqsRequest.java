@@ -2,6 +2,8 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
@@ -9,8 +11,6 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Name;
 import java.util.List;

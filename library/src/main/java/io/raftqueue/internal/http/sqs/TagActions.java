@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Change;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;

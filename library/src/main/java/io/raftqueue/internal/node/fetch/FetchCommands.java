@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.HeaderSizes;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.TimeText;
 import java.security.SecureRandom;

@@ -2,8 +2,8 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.QueueBackend;
@@ -32,7 +32,7 @@ public record FetchedMessage(
     /**
      * The lease of a message.
      *
-     * @param entry identifies the delivery; see {@link io.raftqueue.internal.queue.DeliveryCommand.Delivery}
+     * @param entry identifies the delivery; see {@link io.raftqueue.internal.command.DeliveryCommand.Delivery}
      * @param nanos the full lease duration
      * @param endsNanos the time until which the lease is guaranteed to last
      * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}

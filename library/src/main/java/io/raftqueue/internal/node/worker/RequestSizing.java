@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
-import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand;
 import java.util.concurrent.TimeUnit;
 
 /**

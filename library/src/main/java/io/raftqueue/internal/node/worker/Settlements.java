@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
-import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

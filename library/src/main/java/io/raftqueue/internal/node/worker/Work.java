@@ -2,8 +2,8 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.BatchHandler;
 import io.raftqueue.Handler;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.queue.DeliveryCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.remote.CommandChecks;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.remote.client;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 
 /**
  * Binds fetched messages to the cluster that they came from. A new cluster reuses queue uids, message ids and log

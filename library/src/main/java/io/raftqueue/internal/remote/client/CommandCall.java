@@ -1,10 +1,10 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.replica.call.OpenCall;

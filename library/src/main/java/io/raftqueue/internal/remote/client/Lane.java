@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.remote.CommandChecks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

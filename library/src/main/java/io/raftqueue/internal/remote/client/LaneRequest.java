@@ -2,10 +2,10 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.time.Clock;

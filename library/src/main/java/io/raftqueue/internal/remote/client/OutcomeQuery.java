@@ -2,12 +2,12 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientRequest.Resolve.Position;
 import java.util.ArrayList;

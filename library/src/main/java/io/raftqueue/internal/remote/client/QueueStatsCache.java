@@ -1,7 +1,6 @@
 package io.raftqueue.internal.remote.client;
 
-import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueStatsCache {
     /** More entries than there can be queues, so some of them must be stale. */
-    private static final int EVICTION_THRESHOLD = 2 * QueueState.MAX_QUEUES;
+    private static final int EVICTION_THRESHOLD = 2 * ReplicatedQueueStats.MAX_QUEUES;
 
     private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 

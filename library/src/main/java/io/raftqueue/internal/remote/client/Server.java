@@ -2,13 +2,13 @@ package io.raftqueue.internal.remote.client;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;

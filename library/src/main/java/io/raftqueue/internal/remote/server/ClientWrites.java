@@ -2,10 +2,10 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.remote.server;
 
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
 import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.QueueBackend;

@@ -2,9 +2,9 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
-import io.raftqueue.internal.queue.RedriveProgress;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.remote.server;
 
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Result;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.remote.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import io.raftqueue.internal.replica.QueueBackend;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;

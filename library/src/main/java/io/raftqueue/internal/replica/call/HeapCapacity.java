@@ -1,18 +1,18 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.EncodedMessages;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.net.LimitedWarnings;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.HeapUsage;
-import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.SendingCommand;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

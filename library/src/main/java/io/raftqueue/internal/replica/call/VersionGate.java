@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.membership.FormatLevels;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.offline;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogException;
@@ -7,7 +8,6 @@ import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.platform.PortableFiles;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

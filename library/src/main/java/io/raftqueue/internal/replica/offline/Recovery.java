@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.offline;
 
 import io.raftqueue.Tls;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DataDirectory;
@@ -9,7 +10,6 @@ import io.raftqueue.internal.log.NodeIdentity;
 import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.offline.DirectorySummary.Peer;
 import io.raftqueue.internal.replica.offline.MemberProbe.ProbeResult;
 import io.raftqueue.internal.text.ClusterId;
@@ -69,7 +69,7 @@ public final class Recovery {
                 ClusterId.shortId(members.clusterId()),
                 replica.lastTerm(),
                 replica.lastIndex(),
-                replica.state().allStats().stream()
+                replica.allStats().stream()
                         .mapToLong(ReplicatedQueueStats::totalMessages)
                         .sum(),
                 others(descriptions));

@@ -1,5 +1,11 @@
 package io.raftqueue.internal.replica.offline;
 
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.ClockCheckpoint;
@@ -8,13 +14,12 @@ import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoppedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.membership.StoredConfiguration;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.LogReplay;
 import io.raftqueue.internal.replica.StateLoader;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,8 +91,21 @@ public final class StoppedReplica implements AutoCloseable {
         return stopped.identity().name();
     }
 
-    public QueueState state() {
-        return state;
+    /** This and the next three methods read the {@link QueueState}, on which the callers must not depend. */
+    public List<ReplicatedQueueStats> allStats() {
+        return state.allStats();
+    }
+
+    public @Nullable ReplicatedQueueStats stats(String queue) {
+        return state.stats(queue);
+    }
+
+    public List<StoredMessage> messages(String queue, Set<StoredState> states, long fromId, int limit) {
+        return state.messages(queue, states, fromId, limit);
+    }
+
+    public boolean hasOwnTimeToLive(String queue, long id) {
+        return state.hasOwnTimeToLive(queue, id);
     }
 
     public long lastIndex() {

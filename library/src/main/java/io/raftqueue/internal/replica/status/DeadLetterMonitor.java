@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica.status;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

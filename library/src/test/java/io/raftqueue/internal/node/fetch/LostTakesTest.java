@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.time.ManualClock;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.node.worker.Settlements.Command;
 import io.raftqueue.internal.node.worker.SimulatedQueue.Leased;
-import io.raftqueue.internal.queue.DeliveryCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package io.raftqueue.internal.remote.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.heap.MemoryLimits;
-import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.BodyCache.BrowsedBody;

@@ -3,10 +3,10 @@ package io.raftqueue.internal.remote.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.SingleNodeFixture;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;

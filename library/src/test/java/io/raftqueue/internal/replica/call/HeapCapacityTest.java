@@ -2,18 +2,18 @@ package io.raftqueue.internal.replica.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.NackType;
-import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Collections;
 import java.util.List;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.LeaderShutdown;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.time.ManualClock;
 import java.nio.file.Path;

@@ -10,13 +10,15 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.queue.ClientCommand;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.ResultCodec;
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -135,10 +137,10 @@ class HandleBatchesTest {
 
     @Test
     void internalCommandsAreRejected() {
-        var rewritten = new DeliveryCommand.Rewritten(1, 1, 1, ReplicasFixture.body("other"));
+        var rewritten = new Rewritten(1, 1, 1, ReplicasFixture.body("other"));
         for (Command internal : List.of(
                 new DeliveryCommand.PassTime(ReplicasFixture.QUEUE),
-                new DeliveryCommand.Rewrite(ReplicasFixture.QUEUE, 1, List.of(rewritten)),
+                new Rewrite(ReplicasFixture.QUEUE, 1, List.of(rewritten)),
                 new ClientCommand(1, 1, 0, send("b")))) {
             assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), internal)::join)
                     .hasCauseInstanceOf(IllegalArgumentException.class);

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
-import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.command.Command;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.ResultCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.replica.CoreProbe;
 import java.nio.file.Path;
 import java.time.Duration;

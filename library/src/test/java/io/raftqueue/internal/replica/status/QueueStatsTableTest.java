@@ -2,8 +2,8 @@ package io.raftqueue.internal.replica.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.QueueMetadata;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable.Changes;
 import java.util.List;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;

@@ -3,7 +3,7 @@ package io.raftqueue.server.client.messages;
 import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
-import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;

@@ -1,0 +1,54 @@
+package io.raftqueue.internal.command;
+
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.ReservedHeaders;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history of a message that was moved to a dead-letter queue. It is stored in a reserved header, as the four
+ * components separated by spaces.
+ *
+ * @param queue the queue that it was first sent to
+ * @param id its id there
+ * @param deliveries its delivery count over all earlier queues
+ * @param source the queue that it was last moved from
+ */
+public record Origin(String queue, long id, long deliveries, String source) {
+    private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
+    private static final Pattern DELIVERIES = Pattern.compile("[0-9]{1,17}");
+
+    /** The error of a dead letter whose last delivery failed without one. */
+    public static final String NO_ERROR = "its worker gave no reason, or its last lease expired before it was settled";
+
+    /** Returns the origin in these headers, or null if they have no valid one. */
+    public static @Nullable Origin of(Map<String, String> headers) {
+        String header = headers.get(ReservedHeaders.ORIGIN);
+        String[] parts = header == null ? new String[0] : header.split(" ", -1);
+        boolean valid = parts.length == 4
+                && Name.isValid(parts[0])
+                && ID.matcher(parts[1]).matches()
+                && DELIVERIES.matcher(parts[2]).matches()
+                && Name.isValid(parts[3]);
+        return valid ? new Origin(parts[0], Long.parseLong(parts[1]), Long.parseLong(parts[2]), parts[3]) : null;
+    }
+
+    /** Returns the last error of a dead letter that was moved or imported to another queue; null for other messages. */
+    public static @Nullable String error(Map<String, String> headers) {
+        String error = headers.get(ReservedHeaders.ERROR);
+        return error == null && of(headers) != null ? NO_ERROR : error;
+    }
+
+    /** Returns the origin of a message with these headers after it is moved from {@code source}. */
+    public static Origin afterMove(Map<String, String> headers, String source, long id, int deliveries) {
+        Origin earlier = of(headers);
+        return earlier == null
+                ? new Origin(source, id, deliveries, source)
+                : new Origin(earlier.queue, earlier.id, earlier.deliveries + deliveries, source);
+    }
+
+    public String header() {
+        return queue + " " + id + " " + deliveries + " " + source;
+    }
+}
