@@ -17,7 +17,11 @@ public interface NodeMXBean {
     @Description("The short id of the cluster this node belongs to; empty before it belongs to one")
     String getClusterId();
 
-    /** @since 0.5.0 */
+    /**
+     * Returns how this node reaches the other members.
+     *
+     * @since 0.5.0
+     */
     @Description("How this node reaches the other members: direct or jgroups")
     default String getTransport() {
         return Transport.DIRECT.toString();
