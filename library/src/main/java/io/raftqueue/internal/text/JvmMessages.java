@@ -26,19 +26,24 @@ final class JvmMessages {
             if (lines.get(i).contains(PACKAGE)) {
                 Matcher exception = EXCEPTION.matcher(lines.get(i));
                 if (exception.find()) {
-                    return lines.stream()
-                            .map(line -> omit(line, exception.group()))
-                            .toList();
+                    return omit(lines, exception.group());
                 }
             }
         }
         return lines;
     }
 
-    private static String omit(String line, String exception) {
+    private static List<String> omit(List<String> lines, String exception) {
         int colon = exception.indexOf(": ");
-        String message = exception.substring(colon + 2);
         String type = exception.substring(0, colon);
+        String message = exception.substring(colon + 2);
+        Pattern embedded = Pattern.compile(Pattern.quote(message) + "(?!\\w)"); // it may start a longer class name
+        return lines.stream()
+                .map(line -> omit(line, exception, type, message, embedded))
+                .toList();
+    }
+
+    private static String omit(String line, String exception, String type, String message, Pattern embedded) {
         String shorter = line.replace(exception, type);
         int copy = shorter.lastIndexOf(type + ": ");
         if (copy >= 0 && exception.startsWith(shorter.substring(copy))) {
@@ -47,6 +52,6 @@ final class JvmMessages {
         // A wrapper that copies an omitted message has none itself, and one that embeds it has "null" there.
         return shorter.endsWith("Exception: " + message)
                 ? shorter.substring(0, shorter.length() - message.length() - 2)
-                : shorter.replaceAll(Pattern.quote(message) + "(?!\\w)", "null"); // it may start a longer class name
+                : embedded.matcher(shorter).replaceAll("null");
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,18 +60,21 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
         Duration timeout = TimeParameters.timeout(call, PayloadMode.PARAMETER);
         long id = Uri.id("id", call.uri().path().get(3));
         String name = QueueRoutes.name(call);
+        return show(call, timeout, queue -> queue.find(id), "message " + id, () -> movedHint(name, id));
+    }
+
+    private String movedHint(String queue, long id) {
         // The header :origin starts with this text.
-        String hint = MovedDeadLetters.of(node.queueStats(name)) == null
+        return MovedDeadLetters.of(node.queueStats(queue)) == null
                 ? ""
                 : ". A dead letter has another id in the dead-letter queue; to find it by its first one, run: queue search "
-                        + name + " --moved '" + name + " " + id + " '";
-        return show(call, timeout, queue -> queue.find(id), "message " + id, hint);
+                        + queue + " --moved '" + queue + " " + id + " '";
     }
 
     private CompletableFuture<Response> find(Call call) {
         Duration timeout = TimeParameters.timeout(call, "name", PayloadMode.PARAMETER);
         String name = QueueRoutes.messageName(call);
-        return show(call, timeout, queue -> queue.find(name), "message named " + Uri.abbreviate(name), "");
+        return show(call, timeout, queue -> queue.find(name), "message named " + Uri.abbreviate(name), () -> "");
     }
 
     private CompletableFuture<Response> show(
@@ -78,7 +82,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
             Duration timeout,
             Function<RaftQueue<EncodedMessage>, @Nullable MessageStatus<EncodedMessage>> lookup,
             String wanted,
-            String hint) {
+            Supplier<String> hint) {
         PayloadMode mode = PayloadMode.of(call.uri());
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             MessageStatus<EncodedMessage> found = lookup.apply(queue);
@@ -86,7 +90,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 throw node.queueStats(queue.name()) == null
                         ? QueueRoutes.noSuchQueue(queue.name())
                         : Problem.NOT_FOUND.reject("there is no " + wanted + " in queue " + queue.name()
-                                + ": it was consumed, was deleted, expired, or was never sent" + hint);
+                                + ": it was consumed, was deleted, expired, or was never sent" + hint.get());
             }
             var out = new ResponseBuffer(call.responseMemory()::take);
             write(out, found, mode);

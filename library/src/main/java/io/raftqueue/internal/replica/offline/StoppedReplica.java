@@ -117,11 +117,6 @@ public final class StoppedReplica implements AutoCloseable {
         return Math.max(0, log.termAt(log.lastIndex()));
     }
 
-    /** Whether the next start makes it the only member of a new cluster. */
-    boolean startsNewCluster() {
-        return stopped.identity().bootstrapPending();
-    }
-
     StoppedLog stopped() {
         return stopped;
     }
