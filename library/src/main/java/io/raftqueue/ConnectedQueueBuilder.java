@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ConnectedClient;
+import io.raftqueue.internal.text.Name;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -85,6 +86,6 @@ public final class ConnectedQueueBuilder<T> {
     /** Returns the queue; see {@link RaftQueueClientBuilder#open} for exceptions. */
     public RaftQueue<T> open() {
         RaftQueueClient opened = client.open();
-        return ((ConnectedClient) opened).owningQueue(queue == null ? RaftQueueBuilder.QUEUE : queue, codec);
+        return ((ConnectedClient) opened).owningQueue(queue == null ? Name.DEFAULT_QUEUE : queue, codec);
     }
 }

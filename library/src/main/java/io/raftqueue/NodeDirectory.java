@@ -1,6 +1,6 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.node.StoppedNode;
+import io.raftqueue.internal.member.StoppedNode;
 import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;

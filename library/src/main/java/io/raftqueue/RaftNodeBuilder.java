@@ -4,7 +4,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
-import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
@@ -384,7 +384,7 @@ public final class RaftNodeBuilder {
      * @throws UncheckedIOException if the directory cannot be created, or the node cannot bind its Raft address
      */
     public RaftNode start() {
-        ReplicatedNode node = startNode();
+        MemberNode node = startNode();
         if (tracing != null) {
             node.tracing(tracing);
         }
@@ -394,12 +394,12 @@ public final class RaftNodeBuilder {
         return node;
     }
 
-    private ReplicatedNode startNode() {
+    private MemberNode startNode() {
         HeapBudget heap = HeapBudget.ofThisProcess();
         for (int attempt = 1; ; attempt++) {
             NodeOptions options = options();
             try {
-                return ReplicatedNode.start(
+                return MemberNode.start(
                         options,
                         new TransportChoice(transport, StackSource.inGroup(stack, group)),
                         electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),

@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.text.Name;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -16,8 +17,6 @@ import org.jgroups.JChannel;
  * @param <T> the payload type
  */
 public final class RaftQueueBuilder<T> {
-    static final String QUEUE = "default";
-
     private final RaftNodeBuilder node = new RaftNodeBuilder();
     private final PayloadCodec<T> codec;
 
@@ -205,6 +204,6 @@ public final class RaftQueueBuilder<T> {
 
     /** Starts the node and returns its queue; see {@link RaftNodeBuilder#start} for exceptions. */
     public RaftQueue<T> start() {
-        return ReplicatedNode.owningQueue(node.start(), QUEUE, codec);
+        return ReplicatedNode.owningQueue(node.start(), Name.DEFAULT_QUEUE, codec);
     }
 }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitCallTarget;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -22,7 +23,11 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.raftqueue.internal.net.PeerMessage;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jgroups.JChannel;
@@ -40,6 +45,7 @@ class ArchitectureTest {
     private static final String API = "io.raftqueue";
     private static final String INTERNAL = "io.raftqueue.internal.";
     private static final String REPLICA = INTERNAL + "replica";
+    private static final String BACKEND = INTERNAL + "backend..";
     private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
     private static final String PLATFORM = INTERNAL + "platform..";
@@ -81,10 +87,10 @@ class ArchitectureTest {
                 rule(INTERNAL + "httpclient..", TIME, INTERNAL + "text..", "javax.net.ssl.."),
                 rule(
                         INTERNAL + "spi..",
+                        REMOTE,
                         API,
                         "io.raftqueue.codec..",
                         INTERNAL + "command..",
-                        INTERNAL + "remote..",
                         INTERNAL + "tls.."),
                 rule(INTERNAL + "wire.."),
                 rule(TIME),
@@ -99,6 +105,15 @@ class ArchitectureTest {
                         INTERNAL + "packed..",
                         INTERNAL + "text..",
                         INTERNAL + "wire.."),
+                rule(
+                        BACKEND,
+                        API,
+                        TIME,
+                        INTERNAL + "command..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "text..",
+                        "org.slf4j.."),
                 rule(INTERNAL + "consensus..", INTERNAL + "wire.."),
                 rule(
                         INTERNAL + "log..",
@@ -109,6 +124,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "net..",
+                        BACKEND,
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
@@ -121,6 +137,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "membership..",
+                        BACKEND,
                         API,
                         INTERNAL + "text..",
                         INTERNAL + "command..",
@@ -130,6 +147,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "jgroups..",
+                        BACKEND,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "tls..",
                         INTERNAL + "wire..",
@@ -146,6 +164,7 @@ class ArchitectureTest {
                         "org.jgroups.."),
                 rule(
                         REPLICA + ".call..",
+                        BACKEND,
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
@@ -172,6 +191,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA,
+                        BACKEND,
                         TIME,
                         API,
                         INTERNAL + "lifecycle..",
@@ -205,6 +225,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA + ".runtime..",
+                        BACKEND,
                         TIME,
                         API,
                         INTERNAL + "lifecycle..",
@@ -224,6 +245,9 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node..",
+                        BACKEND,
+                        REMOTE,
+                        REMOTE + ".client..",
                         PLATFORM,
                         TIME,
                         API,
@@ -232,25 +256,22 @@ class ArchitectureTest {
                         INTERNAL + "spi..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",
-                        INTERNAL + "tls..",
                         INTERNAL + "command..",
-                        INTERNAL + "replica..",
-                        INTERNAL + "remote..",
                         INTERNAL + "httpclient..",
-                        INTERNAL + "net..",
                         INTERNAL + "settings..",
                         "javax.crypto..",
                         "javax.net.ssl..",
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node.async..",
+                        BACKEND,
                         API,
                         INTERNAL + "lifecycle..",
-                        REPLICA + ".call..",
                         INTERNAL + "text..",
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node.fetch..",
+                        BACKEND,
                         TIME,
                         API,
                         "io.raftqueue.codec..",
@@ -258,31 +279,31 @@ class ArchitectureTest {
                         INTERNAL + "heap..",
                         INTERNAL + "lifecycle..",
                         INTERNAL + "command..",
-                        INTERNAL + "replica..",
                         INTERNAL + "text..",
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node.worker..",
+                        BACKEND,
                         TIME,
                         API,
                         INTERNAL + "heap..",
                         INTERNAL + "node.async..",
                         INTERNAL + "lifecycle..",
-                        INTERNAL + "net..",
                         INTERNAL + "command..",
-                        INTERNAL + "replica..",
                         INTERNAL + "text..",
                         "org.slf4j.."),
                 rule(
                         REMOTE,
+                        BACKEND,
                         API,
                         INTERNAL + "access..",
                         INTERNAL + "text..",
                         INTERNAL + "wire..",
-                        INTERNAL + "command..",
-                        REPLICA),
+                        INTERNAL + "command.."),
                 rule(
                         REMOTE + ".server..",
+                        BACKEND,
+                        INTERNAL + "spi..",
                         TIME,
                         API,
                         REMOTE,
@@ -292,6 +313,7 @@ class ArchitectureTest {
                         REPLICA),
                 rule(
                         REMOTE + ".client..",
+                        BACKEND,
                         TIME,
                         REMOTE,
                         API,
@@ -300,13 +322,28 @@ class ArchitectureTest {
                         INTERNAL + "httpclient..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",
-                        INTERNAL + "net..",
                         INTERNAL + "wire..",
                         INTERNAL + "command..",
-                        REPLICA,
-                        REPLICA + ".call..",
                         "com.fasterxml.jackson..",
                         "javax.net.ssl..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "member..",
+                        API,
+                        TIME,
+                        BACKEND,
+                        "io.raftqueue.codec..",
+                        REMOTE + ".server..",
+                        INTERNAL + "command..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "node..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "replica..",
+                        INTERNAL + "settings..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
                         "org.slf4j.."),
                 rule("io.raftqueue.testing..", API, PLATFORM, INTERNAL + "text..", INTERNAL + "node.."),
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),
@@ -378,13 +415,13 @@ class ArchitectureTest {
                         "com.fasterxml.jackson.."),
                 rule(
                         HTTP + ".routes..",
+                        REMOTE,
                         API,
                         HTTP + "..",
                         "io.raftqueue.codec..",
                         INTERNAL + "access..",
                         INTERNAL + "lifecycle..",
                         INTERNAL + "command..",
-                        INTERNAL + "remote..",
                         INTERNAL + "settings..",
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
@@ -434,6 +471,58 @@ class ArchitectureTest {
                         .and(DescribedPredicate.not(resideInAPackage(API)))
                         .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "text.."))))
                 .check(CLASSES);
+    }
+
+    /** Follows references through all packages, because a rule for each package allows detours through the API and the SPI. */
+    @Test
+    void theClientReachesNoPartOfAMember() {
+        DescribedPredicate<JavaClass> client = belongToAnyOf(RaftQueueClientBuilder.class, ConnectedQueueBuilder.class)
+                .or(resideInAnyPackage(BACKEND, REMOTE, REMOTE + ".client..", INTERNAL + "node.."));
+        DescribedPredicate<JavaClass> member = resideInAnyPackage(
+                INTERNAL + "queue..",
+                INTERNAL + "log..",
+                INTERNAL + "consensus..",
+                REPLICA + "..",
+                INTERNAL + "member..",
+                INTERNAL + "membership..",
+                INTERNAL + "net..",
+                INTERNAL + "jgroups..",
+                REMOTE + ".server..");
+
+        assertThat(paths(client, member)).isEmpty();
+        assertThat(paths(belongToAnyOf(RaftNodeBuilder.class), resideInAPackage(INTERNAL + "log..")))
+                .as("the search finds indirect references")
+                .isNotEmpty();
+    }
+
+    /** Returns a shortest chain of references to each class in {@code to} that is the first of them on its chain. */
+    private static List<String> paths(DescribedPredicate<JavaClass> from, DescribedPredicate<JavaClass> to) {
+        Map<JavaClass, String> reached = new HashMap<>();
+        CLASSES.that(from).forEach(root -> reached.put(root, root.getName()));
+        var pending = new ArrayDeque<>(reached.keySet());
+        List<String> found = new ArrayList<>();
+        while (!pending.isEmpty()) {
+            JavaClass origin = pending.remove();
+            if (to.test(origin)) {
+                found.add(reached.get(origin));
+                continue;
+            }
+            for (Dependency dependency : origin.getDirectDependenciesFromSelf()) {
+                JavaClass target = dependency.getTargetClass().getBaseComponentType();
+                if (CLASSES.contain(target.getName())
+                        && !isFactoryOfMembers(origin, target)
+                        && reached.putIfAbsent(target, reached.get(origin) + " -> " + target.getName()) == null) {
+                    pending.add(target);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** The interfaces that a client implements also have the static methods with which an application starts a member. */
+    private static boolean isFactoryOfMembers(JavaClass origin, JavaClass target) {
+        return (origin.isEquivalentTo(RaftNode.class) && target.isEquivalentTo(RaftNodeBuilder.class))
+                || (origin.isEquivalentTo(RaftQueue.class) && target.isEquivalentTo(RaftQueueBuilder.class));
     }
 
     @Test

@@ -8,7 +8,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.Transport;
-import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
@@ -188,7 +188,7 @@ final class JoinTask implements Runnable {
      * Requests the join over the Raft transport, where the node's certificate authenticates it and no token is needed.
      */
     private String requestJoinOverRaft(String member) {
-        ((ReplicatedNode) node).requestJoin(member);
+        ((MemberNode) node).requestJoin(member);
         List<String> reasons = node.status().notReady();
         return reasons.isEmpty() ? "sent a join request to the member at " + member : String.join("; ", reasons);
     }

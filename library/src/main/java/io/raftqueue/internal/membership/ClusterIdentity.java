@@ -1,13 +1,13 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.SegmentedLog;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.text.ClusterId;
 import java.util.List;

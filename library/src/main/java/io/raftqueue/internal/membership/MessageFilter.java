@@ -1,9 +1,9 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.MembershipException;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.log.NodeIdentity;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;

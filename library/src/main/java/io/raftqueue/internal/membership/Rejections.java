@@ -1,10 +1,10 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.text.ClusterId;

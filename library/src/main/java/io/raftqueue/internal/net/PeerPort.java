@@ -1,6 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;

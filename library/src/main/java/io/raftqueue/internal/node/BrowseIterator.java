@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
@@ -8,7 +9,6 @@ import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
@@ -13,7 +12,6 @@ import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.client.RemoteReplica;
 import io.raftqueue.internal.time.Clock;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,11 +21,11 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** The client implementation: a {@link ReplicatedNode} whose backend sends requests to remote servers. */
+/** The client implementation: a {@link ClientNode}, whose backend sends requests to remote servers. */
 public final class ConnectedClient implements RaftQueueClient {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
-    private final ReplicatedNode node;
+    private final ClientNode node;
     private final RemoteReplica replica;
 
     /**
@@ -45,21 +43,7 @@ public final class ConnectedClient implements RaftQueueClient {
             Clock clock) {
         String name = "client" + COUNT.incrementAndGet();
         this.replica = new RemoteReplica(name, deadline, servers, tls, token, clock);
-        var options = new NodeOptions(
-                name,
-                Path.of(""),
-                new NodeOptions.Begin.Restart(),
-                "",
-                null,
-                "",
-                deadline,
-                maxMessageBytes,
-                maxBatchBytes,
-                -1,
-                true,
-                false,
-                List.of());
-        this.node = ReplicatedNode.withBackend(options, clock, ignored -> replica);
+        this.node = new ClientNode(replica, new CallLimits(deadline, maxMessageBytes, maxBatchBytes));
     }
 
     /** See {@link ReplicatedNode#tracing}. */

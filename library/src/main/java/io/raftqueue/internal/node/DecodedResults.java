@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
-import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;

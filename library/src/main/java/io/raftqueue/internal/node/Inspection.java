@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
@@ -10,7 +11,6 @@ import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the payload type
  */
-final class Inspection<T> {
+public final class Inspection<T> {
     /** Small, because a lookup blocks the Raft thread, and a visitor may use only the start of a page. */
     private static final int SCAN_PAGE_SIZE = 1_024;
 
@@ -166,7 +166,7 @@ final class Inspection<T> {
                 : Instant.ofEpochMilli(backend.clock().currentTimeMillis() + clusterTime - found.clusterTime());
     }
 
-    static MessageStatus.@Nullable Reason reason(StoredState state) {
+    public static MessageStatus.@Nullable Reason reason(StoredState state) {
         return switch (state) {
             case FAILED -> MessageStatus.Reason.FAILED;
             case REJECTED -> MessageStatus.Reason.REJECTED;
@@ -184,7 +184,7 @@ final class Inspection<T> {
         }
     }
 
-    static MessageState toPublicState(StoredState state) {
+    public static MessageState toPublicState(StoredState state) {
         return switch (state) {
             case READY -> MessageState.READY;
             case LEASED -> MessageState.LEASED;

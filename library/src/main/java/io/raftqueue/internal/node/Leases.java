@@ -13,6 +13,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
@@ -21,13 +22,11 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
-import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.time.Clock;
 import java.nio.charset.StandardCharsets;
@@ -332,7 +331,7 @@ final class Leases<T> implements WorkSource<T> {
      */
     private CompletableFuture<?> checkRole() {
         var none = new DeliveryCommand.Delivery(1, Long.MAX_VALUE);
-        return node.backend instanceof ClientBackend && node.backend.secret() == 0
+        return node.backend.mayLackSecret()
                 ? submit(1, List.of(none), Settlement.ack())
                 : CompletableFuture.completedFuture(null);
     }

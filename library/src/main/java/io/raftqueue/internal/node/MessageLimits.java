@@ -1,7 +1,6 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.MessageTooLargeException;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.spi.SizeLimit;
 
@@ -13,10 +12,10 @@ final class MessageLimits {
     private final int maxMessageBytes;
     private final int maxBatchBytes;
 
-    MessageLimits(String queue, NodeOptions options) {
+    MessageLimits(String queue, CallLimits limits) {
         this.queue = queue;
-        this.maxMessageBytes = options.maxMessageBytes();
-        this.maxBatchBytes = options.maxBatchBytes();
+        this.maxMessageBytes = limits.maxMessageBytes();
+        this.maxBatchBytes = limits.maxBatchBytes();
     }
 
     /**

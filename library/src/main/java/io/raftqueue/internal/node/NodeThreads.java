@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * A node's daemon threads, apart from those of its backend. As an {@link Executor} it runs the callbacks of users'
  * futures, which may block; see {@link CallbackThreads}.
  */
-final class NodeThreads implements Executor, AutoCloseable {
+public final class NodeThreads implements Executor, AutoCloseable {
     /** Disks can serve several reads in parallel. */
     private static final int READERS = 4;
 
@@ -22,7 +22,7 @@ final class NodeThreads implements Executor, AutoCloseable {
     private final Supervisor supervisor;
     private final CallbackThreads callbacks;
     private final ThreadPoolExecutor readers;
-    final ScheduledExecutorService timer;
+    public final ScheduledExecutorService timer;
 
     static String name(String id) {
         return "raftqueue-" + (id.isEmpty() ? "node" : id);
@@ -49,7 +49,7 @@ final class NodeThreads implements Executor, AutoCloseable {
     }
 
     /** Returns the threads that read message bodies and never run user code. */
-    Executor readers() {
+    public Executor readers() {
         return task -> {
             try {
                 readers.execute(task);

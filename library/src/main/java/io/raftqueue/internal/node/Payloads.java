@@ -1,7 +1,6 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
@@ -21,10 +20,10 @@ final class Payloads<T> {
     private final Traces traces;
     private final Clock clock;
 
-    Payloads(String queue, PayloadCodec<T> codec, NodeOptions options, Traces traces, Clock clock) {
+    Payloads(String queue, PayloadCodec<T> codec, CallLimits callLimits, Traces traces, Clock clock) {
         this.queue = queue;
         this.codec = codec;
-        this.limits = new MessageLimits(queue, options);
+        this.limits = new MessageLimits(queue, callLimits);
         this.traces = traces;
         this.clock = clock;
     }

@@ -32,7 +32,7 @@ final class Receipts {
 
     /**
      * @param secret supplies the secret shared by all members, which is 0 until the first lease
-     * @param clusterUid see {@link io.raftqueue.internal.replica.ClientBackend#clusterUid}
+     * @param clusterUid see {@link io.raftqueue.internal.backend.QueueBackend#clusterUid}
      */
     Receipts(LongSupplier secret, LongUnaryOperator clusterUid) {
         this.clusterUid = clusterUid;

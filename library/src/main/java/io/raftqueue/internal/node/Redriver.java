@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Redrive;
@@ -10,7 +11,6 @@ import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

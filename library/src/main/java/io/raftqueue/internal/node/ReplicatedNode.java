@@ -1,19 +1,15 @@
 package io.raftqueue.internal.node;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.Handler;
-import io.raftqueue.JoinOutcome;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeListener;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.NotAllowedException;
-import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -21,20 +17,19 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
-import io.raftqueue.Role;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.TargetedSend;
-import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
@@ -45,31 +40,18 @@ import io.raftqueue.internal.node.fetch.LocalConsumers;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.node.worker.Workers;
-import io.raftqueue.internal.remote.ServerInfo;
-import io.raftqueue.internal.remote.client.RemoteReplica;
-import io.raftqueue.internal.remote.server.ClientService;
-import io.raftqueue.internal.replica.ClientBackend;
-import io.raftqueue.internal.replica.ClusterMember;
-import io.raftqueue.internal.replica.QueueBackend;
-import io.raftqueue.internal.replica.runtime.Replica;
-import io.raftqueue.internal.replica.runtime.Timing;
-import io.raftqueue.internal.replica.runtime.TransportChoice;
-import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.Clock;
-import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -94,23 +76,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link RaftNode} on a {@link QueueBackend}. Owns the queue handles, waiting callers, listeners and
- * callback threads.
+ * The part of {@link RaftNode} that needs only a {@link QueueBackend}, and so is the same for a member and a client.
+ * Owns the queue handles, waiting callers, listeners and callback threads. Subclasses add status and administration.
  */
-public final class ReplicatedNode
+public abstract class ReplicatedNode
         implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    final NodeOptions options;
-    final Clock clock;
-    final NodeThreads threads;
+    private final String configuredId;
+    final CallLimits limits;
+    protected final Clock clock;
+    protected final NodeThreads threads;
     private final ListenerRelay relay;
-    final QueueBackend backend;
-
-    /** Null for a client, whose queues expose this object by {@link RaftQueue#node}. */
-    private final @Nullable ClusterMember member;
-
+    protected final QueueBackend backend;
     private final HeapShare fetchedHeap;
     final LocalConsumers consumers;
 
@@ -121,13 +100,8 @@ public final class ReplicatedNode
     final Refusals refusals;
     final Traces traces;
 
-    /** Serves remote clients. Created on the first client request. */
-    @GuardedBy("this")
-    private @Nullable ClientService clientService;
-
     final Workers workers;
     private final RawQueues rawQueues = new ReplicatedRawQueues(this);
-    private final OriginScans originScans = new OriginScans(this);
 
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
@@ -136,47 +110,51 @@ public final class ReplicatedNode
     private final List<Lock> senderLocks =
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
-    private ReplicatedNode(
-            NodeOptions options,
+    /**
+     * @param id empty for a member that reads its id from its directory
+     * @param opener creates the backend, which must use the same clock, and report its events to the given listener
+     * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
+     */
+    @SuppressWarnings("this-escape") // the callbacks use no state of a subclass
+    protected ReplicatedNode(
+            String id,
+            CallLimits limits,
+            List<NodeListener> listeners,
             Clock clock,
-            Function<NodeOptions, QueueBackend> opener,
+            Function<NodeListener, QueueBackend> opener,
             ToLongFunction<MemoryLimits> maxFetchedBytes) {
-        this.options = options;
+        this.configuredId = id;
+        this.limits = limits;
         this.clock = clock;
         this.traces = new Traces(this::stateMachineValidates, clock);
 
         this.relay = new ListenerRelay(
-                options.listeners(),
-                DaemonThreads.named(NodeThreads.name(options.id()) + "-listeners"),
-                clock,
-                this::failed);
+                listeners, DaemonThreads.named(NodeThreads.name(id) + "-listeners"), clock, this::failed);
         try {
-            this.backend = opener.apply(options.withListeners(List.of(relay)));
+            this.backend = opener.apply(relay);
         } catch (RuntimeException | Error e) {
             relay.close();
             throw e;
         }
         try {
             if (backend.clock() != clock) {
-                throw new IllegalArgumentException("the backend of " + options.id() + " uses another clock");
+                throw new IllegalArgumentException("the backend of " + id + " uses another clock");
             }
-            this.threads = new NodeThreads(options.id(), clock, backend.supervisor());
+            this.threads = new NodeThreads(id, clock, backend.supervisor());
         } catch (RuntimeException | Error e) {
             backend.close();
             relay.close();
             throw e;
         }
         this.refusals = new Refusals(this, relay);
-        this.member = backend instanceof ClusterMember local ? local : null;
-        this.receipts = new Receipts(
-                backend::secret, uid -> backend instanceof ClientBackend client ? client.clusterUid(uid) : uid);
+        this.receipts = new Receipts(backend::secret, backend::clusterUid);
 
         this.fetchedHeap = backend.heap().share();
         this.consumers = new LocalConsumers(
                 backend,
                 threads.timer,
                 threads.readers(),
-                options.maxMessageBytes(),
+                limits.maxMessageBytes(),
                 new FetchedBytes(maxFetchedBytes.applyAsLong(backend.heap().limits()), fetchedHeap));
         this.workers = new Workers(
                 backend.id(),
@@ -190,31 +168,6 @@ public final class ReplicatedNode
         backend.supervisor().onRecovery(consumers::restart);
         backend.supervisor().onRecovery(workers::restart);
         started.complete(consumers);
-    }
-
-    /**
-     * Starts a node on a different backend, such as that of a client.
-     *
-     * @param opener creates the backend, which must use the same clock
-     */
-    public static ReplicatedNode withBackend(
-            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener) {
-        return new ReplicatedNode(options, clock, opener, MemoryLimits::fetchedMessages);
-    }
-
-    /** Starts a member of a cluster. */
-    public static ReplicatedNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
-        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap));
-    }
-
-    /**
-     * Starts a node with an explicit backend and memory limit. Visible for tests.
-     *
-     * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
-     */
-    static ReplicatedNode start(
-            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
-        return new ReplicatedNode(options, clock, opener, limits -> maxFetchedBytes);
     }
 
     /** Returns a queue handle that closes {@code node} when it is closed. */
@@ -232,19 +185,18 @@ public final class ReplicatedNode
         whenClosed.add(action);
     }
 
+    /** Like {@link #whenClosed}, but only until {@code call} completes. Runs {@code end} now if the node is closing. */
+    protected final void whenClosedDuring(CompletableFuture<Void> call, Runnable end) {
+        whenClosed.add(end);
+        Calls.whenDone(call, (nothing, failure) -> whenClosed.remove(end));
+        if (lifecycle.isClosing()) {
+            end.run();
+        }
+    }
+
     @Override
     public String id() {
         return backend.id();
-    }
-
-    @Override
-    public Map<String, Object> protocolBeans() {
-        return member == null ? Map.of() : member.protocolBeans();
-    }
-
-    @Override
-    public @Nullable NodeTls tls() {
-        return member == null ? null : member.tls();
     }
 
     @Override
@@ -322,16 +274,6 @@ public final class ReplicatedNode
     }
 
     @Override
-    public synchronized ClientService clientService() {
-        ClientService service = clientService;
-        if (service == null) {
-            service = new ClientService(backend, member(), options, threads.timer, threads.readers());
-            clientService = service;
-        }
-        return service;
-    }
-
-    @Override
     public <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec) {
         return queue(name, codec, () -> {});
     }
@@ -339,8 +281,8 @@ public final class ReplicatedNode
     private <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec, Runnable afterClose) {
         Name.checked("queue name", name);
         Objects.requireNonNull(codec, "codec");
-        var payloads = new Payloads<>(name, codec, options, traces, clock);
-        return new ReplicatedQueue<>(this, name, payloads, options.deadline(), new HandleState(name, this, afterClose));
+        var payloads = new Payloads<>(name, codec, limits, traces, clock);
+        return new ReplicatedQueue<>(this, name, payloads, limits.timeout(), new HandleState(name, this, afterClose));
     }
 
     @Override
@@ -373,7 +315,7 @@ public final class ReplicatedNode
         checkRunning();
         SendingCommand.SendMany command = sendMany(sends);
         workers.onCommand();
-        return backend.submit(command, deadline(options.deadline()));
+        return backend.submit(command, deadline(limits.timeout()));
     }
 
     private static SendingCommand.SendMany sendMany(List<TargetedSend> sends) {
@@ -397,40 +339,13 @@ public final class ReplicatedNode
     }
 
     @Override
-    public boolean refusesSends(String queue) {
-        return member != null && member.refusesSends(queue);
-    }
-
-    @Override
-    public long countMoved(MovedDeadLetters moved) {
-        return member == null ? -1 : originScans.count(moved);
-    }
-
-    @Override
-    public int queueCount() {
-        QueueStatsTable table = member == null ? null : member.queueStatsTable();
-        return table == null ? -1 : table.size();
-    }
-
-    @Override
-    public @Nullable QueueChanges queueChanges(long version) {
-        QueueStatsTable table = member == null ? null : member.queueStatsTable();
-        if (table == null) {
-            return null;
-        }
-        QueueStatsTable.Changes changes = table.changesSince(version);
-        return new QueueChanges(
-                changes.version(), stats(changes.changed()).toList(), changes.deleted(), changes.complete());
-    }
-
-    @Override
     public @Nullable QueueStats queueStats(String name) {
         ReplicatedQueueStats stats = backend.queueStats(name);
         return stats == null ? null : stats(stats, SettingValues.toPublic(stats.settings()));
     }
 
     /** Queues with equal settings share them, which halves the size of a long list. */
-    private Stream<QueueStats> stats(List<ReplicatedQueueStats> queues) {
+    protected final Stream<QueueStats> stats(List<ReplicatedQueueStats> queues) {
         Map<ReplicatedQueueStats.Settings, QueueSettings> shared = new HashMap<>();
         return queues.stream()
                 .map(queue -> stats(queue, shared.computeIfAbsent(queue.settings(), SettingValues::toPublic)));
@@ -461,12 +376,15 @@ public final class ReplicatedNode
                 stats.refused(),
                 settings,
                 stats.deliveries().failed(),
-                member != null && member.refusesLeases(stats));
+                refusesLeases(stats));
     }
+
+    /** Whether this node refuses new leases from the queue, because it has used up its share of the heap. */
+    protected abstract boolean refusesLeases(ReplicatedQueueStats queue);
 
     @Override
     public CompletableFuture<Void> configureQueue(String name, UnaryOperator<QueueSettings> change) {
-        return configureQueue(name, change, options.deadline());
+        return configureQueue(name, change, limits.timeout());
     }
 
     @Override
@@ -491,7 +409,7 @@ public final class ReplicatedNode
     @Override
     public CompletableFuture<Void> changeSettings(String name, Map<String, String> values, @Nullable Duration timeout) {
         Name.checked("queue name", name);
-        long timeoutNanos = Calls.nanos(timeout == null ? options.deadline() : timeout);
+        long timeoutNanos = Calls.nanos(timeout == null ? limits.timeout() : timeout);
         return onCallbackThread(changeSettings(name, QueueSetting.change(values), timeoutNanos));
     }
 
@@ -509,7 +427,7 @@ public final class ReplicatedNode
 
     @Override
     public CompletableFuture<Boolean> deleteQueue(String name) {
-        return deleteQueue(name, options.deadline());
+        return deleteQueue(name, limits.timeout());
     }
 
     @Override
@@ -518,95 +436,21 @@ public final class ReplicatedNode
                 .thenApply(result -> result instanceof Result.Deleted deleted && deleted.existed()));
     }
 
-    @Override
-    public NodeStatus status() {
-        return member == null ? clientStatus() : member.status();
-    }
-
-    /** {@link NodeStatus} has no role for a client; released versions report a follower. */
-    private NodeStatus clientStatus() {
-        List<String> notReady = backend.notReady();
-        ServerInfo server = ((RemoteReplica) backend).serverInfo();
-        return new NodeStatus(
-                id(),
-                server.shortClusterId(),
-                lifecycle.isClosed() ? Role.SHUTDOWN : Role.FOLLOWER,
-                server.leaderId().isEmpty() ? null : server.leaderId(),
-                null,
-                server.leaderAddress().isEmpty() ? null : server.leaderAddress(),
-                0,
-                0,
-                0,
-                0,
-                List.of(),
-                notReady,
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                notReady.isEmpty() ? null : notReady.get(0),
-                false,
-                false);
-    }
-
-    private ClusterMember member() {
-        if (member == null) {
-            throw new UnsupportedOperationException(
-                    "a client is not a cluster member: call this on a node of the cluster");
-        }
-        return member;
-    }
-
-    /**
-     * Sends one join request for this node to the member at this Raft address; {@link #status} shows the outcome. With
-     * TLS no token is needed, because the name in the node's certificate authenticates it.
-     */
-    public void requestJoin(String raftAddress) {
-        member().requestJoin(raftAddress);
-    }
-
-    @Override
-    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline) {
-        return onCallbackThread(member().join(id, raftAddress, deadline(deadline)));
-    }
-
-    @Override
-    public CompletableFuture<Void> remove(String id, boolean force, Duration deadline) {
-        return onCallbackThread(member().remove(id, force, deadline(deadline)));
-    }
-
-    @Override
-    public CompletableFuture<Void> lead(String id, Duration deadline) {
-        checkRunning();
-        CompletableFuture<Void> done = new LeadershipTransfer(
-                        this::status,
-                        to -> member().transferLeadership(to),
-                        clock,
-                        threads.timer,
-                        id,
-                        deadline(deadline))
-                .start();
-        Runnable end = () -> done.completeExceptionally(
-                new OutcomeUnknownException("node " + id() + " is closing, and transfers leadership to any member"));
-        whenClosed.add(end);
-        Calls.whenDone(done, (nothing, failure) -> whenClosed.remove(end));
-        if (lifecycle.isClosing()) {
-            end.run();
-        }
-        return onCallbackThread(done);
-    }
-
-    @Override
-    public CompletableFuture<Void> snapshot() {
-        return onCallbackThread(member().snapshot());
-    }
-
     /** Catches up before taking the snapshot, because a lagging node would back up stale data. */
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
         checkRunning();
-        Calls.awaitInterruptibly(backend.readBarrier(deadline(options.deadline())));
-        Calls.awaitInterruptibly(member().snapshot());
-        member().backup(to);
+        Calls.awaitInterruptibly(backend.readBarrier(deadline(limits.timeout())));
+        writeBackup(to);
+    }
+
+    /** Takes a snapshot, and writes it with its messages. */
+    protected abstract void writeBackup(OutputStream to) throws IOException, InterruptedException;
+
+    /** Returns the exception for a type that {@link #unwrap} does not support. */
+    protected final IllegalArgumentException cannotUnwrap(Class<?> type) {
+        return new IllegalArgumentException(
+                this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");
     }
 
     @Override
@@ -636,16 +480,6 @@ public final class ReplicatedNode
             }
             clock.sleepUntil(clock.nanoTime() + POLL_INTERVAL_NANOS);
         }
-    }
-
-    @Override
-    public <T> T unwrap(Class<T> type) {
-        T inner = member == null ? null : member.unwrap(type, threads);
-        if (inner == null) {
-            throw new IllegalArgumentException(
-                    this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");
-        }
-        return inner;
     }
 
     @Override
@@ -706,7 +540,7 @@ public final class ReplicatedNode
 
     private void failed(Throwable cause) {
         Supplier<RuntimeException> exception = () -> new NodeFailedException(
-                "node " + options.id() + " stopped after a fatal error: " + cause + "; close it, and check its log",
+                "node " + configuredId + " stopped after a fatal error: " + cause + "; close it, and check its log",
                 cause);
         lifecycle.stop(exception);
         Calls.whenDone(started, (callers, never) -> {
@@ -716,8 +550,12 @@ public final class ReplicatedNode
     }
 
     /** Throws the exception that calls get if the node is closed or has failed. */
-    void checkRunning() {
+    protected final void checkRunning() {
         lifecycle.checkRunning();
+    }
+
+    boolean isClosed() {
+        return lifecycle.isClosed();
     }
 
     /** Starts a worker that stops when its handle is closed. */
@@ -756,11 +594,11 @@ public final class ReplicatedNode
         return backend.formatLevel() >= CommandCodec.LEVEL_6;
     }
 
-    private <V extends @Nullable Object> CompletableFuture<V> onCallbackThread(CompletableFuture<V> inner) {
+    protected final <V extends @Nullable Object> CompletableFuture<V> onCallbackThread(CompletableFuture<V> inner) {
         return Calls.completeOn(inner, threads);
     }
 
-    long deadline(Duration timeout) {
+    protected final long deadline(Duration timeout) {
         Duration bounded = timeout.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365) : timeout;
         return clock.nanoTime() + (bounded.isNegative() ? 0 : bounded.toNanos());
     }

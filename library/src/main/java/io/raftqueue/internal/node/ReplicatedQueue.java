@@ -11,7 +11,6 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -23,7 +22,7 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
@@ -32,7 +31,6 @@ import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.SendMode;
 import io.raftqueue.internal.heap.LargeBatches;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
@@ -40,7 +38,6 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
-import io.raftqueue.internal.spi.RefusedRequest;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.Collection;
@@ -55,7 +52,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -222,7 +218,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             @Nullable SendMode mode,
             boolean blocking) {
         handle.checkOpen();
-        LargeBatches batches = sendCommands.largeBatches();
+        LargeBatches batches = node.backend.largeBatches();
         LargeBatches.Batch memory = blocking ? batches.begin(node.clock, deadline()) : batches.begin();
         return memory.holdDuring(() -> {
             Command command = sendCommands.all(payloads, optionsFor, mode, memory);
@@ -287,37 +283,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         node.workers.onCommand();
         Command numbered = position.apply(command);
         CompletableFuture<Result> response = node.backend.submit(numbered, deadline());
-        return numbered == command ? response : response.thenApply(this::checkNumberedResult);
-    }
-
-    /**
-     * Returns the result of a numbered command, or throws for rejections that its client must be able to distinguish.
-     */
-    private Result checkNumberedResult(Result result) {
-        if (!(result instanceof Result.Refused refused)) {
-            return result;
-        }
-        return switch (refused.reason()) {
-            case NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
-                throw new RefusedRequest(
-                        RefusedRequest.Reason.SESSION_OVER,
-                        (refused.reason() == Result.Refusal.NO_SUCH_SESSION
-                                        ? "the session did not start with number 1, or has expired"
-                                        : "the session has moved on, or the result for this number is no "
-                                                + "longer cached")
-                                + ": nothing was done now, but an earlier attempt may have been applied; "
-                                + "start a new session with number 1");
-            case NO_SUCH_QUEUE ->
-                throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + name);
-            case LEASED ->
-                throw new RefusedRequest(
-                        RefusedRequest.Reason.LEASED, "the message is leased: delete it after the lease has expired");
-            // Not "overloaded", which would make the client retry the same number and get the same cached result.
-            case TOO_MANY_KEYS ->
-                throw new QueueFullException(
-                        String.valueOf(node.refusals.of(name, refused).getMessage()));
-            default -> result;
-        };
+        return numbered == command
+                ? response
+                : response.thenApply(result -> RequestNumbering.checked(result, name, node.refusals));
     }
 
     long deadline() {
@@ -726,11 +694,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     RaftQueue<T> numbered(long session, long request) {
-        var positions = new AtomicInteger();
-        return with(new View(view.timeoutNanos, view.completionExecutor, view.workerMode, view.consumer, () -> {
-            int position = positions.getAndIncrement();
-            return command -> new ClientCommand(session, request, position, command);
-        }));
+        var numbering = new RequestNumbering(session, request);
+        return with(new View(view.timeoutNanos, view.completionExecutor, view.workerMode, view.consumer, numbering));
     }
 
     private ReplicatedQueue<T> with(View other) {

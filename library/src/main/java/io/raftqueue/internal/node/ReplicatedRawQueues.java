@@ -47,7 +47,7 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     private long deadline() {
-        return node.deadline(node.options.deadline());
+        return node.deadline(node.limits.timeout());
     }
 
     private CompletableFuture<Result> submit(Supplier<Command> command) {
@@ -70,7 +70,7 @@ final class ReplicatedRawQueues implements RawQueues {
 
     @Override
     public int maxMessageBytes() {
-        return node.options.maxMessageBytes();
+        return node.limits.maxMessageBytes();
     }
 
     @Override
@@ -169,7 +169,7 @@ final class ReplicatedRawQueues implements RawQueues {
     @Override
     public CompletableFuture<List<Long>> send(String queue, List<OutgoingMessage> messages, @Nullable String retryId) {
         return submit(() -> {
-                    var limits = new MessageLimits(queue, node.options);
+                    var limits = new MessageLimits(queue, node.limits);
                     boolean keyed = false;
                     long bytes = 0;
                     for (int i = 0; i < messages.size(); i++) {
@@ -192,7 +192,7 @@ final class ReplicatedRawQueues implements RawQueues {
         var caller = new Caller<List<Received>>(
                 owner,
                 max,
-                node.options.deadline().toNanos(),
+                node.limits.timeout().toNanos(),
                 Runnable::run,
                 messages -> messages.stream().map(this::received).toList());
         ReplicatedQueueStats stats = stats(queue);

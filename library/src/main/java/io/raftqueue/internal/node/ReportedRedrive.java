@@ -2,7 +2,6 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.command.RedriveProgress;
-import io.raftqueue.internal.consensus.FollowerStatus.State;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

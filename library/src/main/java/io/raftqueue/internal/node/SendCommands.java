@@ -12,9 +12,7 @@ import io.raftqueue.internal.command.Scheduling.OnName;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.SendingCommand.SendMode;
-import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.LargeBatches;
-import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TimeLimits;
@@ -54,11 +52,6 @@ final class SendCommands<T> {
                 : new SendingCommand.SendEach(queue, List.of(sending), mode);
     }
 
-    LargeBatches largeBatches() {
-        HeapBudget heap = node.backend.heap();
-        return node.backend instanceof ClientBackend ? heap.clientBatches() : heap.largeBatches();
-    }
-
     /** Like {@link #one}. Returns null if there are no payloads. */
     @Nullable
     Command all(
@@ -69,14 +62,14 @@ final class SendCommands<T> {
         var all = new EncodedMessages.Collector();
         long bytes = 0;
         long withHeaders = 0;
-        LargeBatches batches = largeBatches();
+        LargeBatches batches = node.backend.largeBatches();
         for (T payload : batch) {
             int number = all.size() + 1;
             OutgoingMessage sending = outgoing(payload, optionsFor.apply(payload), number, false);
             bytes += sending.message().size();
             payloads.limits.checkBatch(number, bytes);
             withHeaders += sending.message().size() + sending.message().metadataLength();
-            if (batches.isTooLarge(withHeaders) && !(node.backend instanceof ClientBackend)) {
+            if (batches.isTooLarge(withHeaders) && node.backend.storesBatches()) {
                 throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message "
                         + number + " on: " + batches.tooLarge());
             } else if (!memory.growTo(withHeaders)) {

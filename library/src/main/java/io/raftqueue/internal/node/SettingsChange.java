@@ -126,6 +126,6 @@ final class SettingsChange {
                     + "; a shorter one is for later sends");
         }
         // A large backlog may outlast the deadline, and must not be left with the old setting.
-        return ttl.extendAround(() -> node.backend.submit(configure, node.deadline(node.options.deadline())));
+        return ttl.extendAround(() -> node.backend.submit(configure, node.deadline(node.limits.timeout())));
     }
 }

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param message the message's metadata at the time the body was read
  */
-record StoredBody(StoredMessage message, MessageBody body) {
+public record StoredBody(StoredMessage message, MessageBody body) {
     /**
      * Reads the body of a message that was looked up earlier. The body may have moved since: returned messages get a
      * new log position, and so do old ones that hold up log compaction.
@@ -47,7 +47,7 @@ record StoredBody(StoredMessage message, MessageBody body) {
     }
 
     /** A listing shows a name only once among waiting messages, and an export must not replace one by the other. */
-    static MessageBody withoutName(MessageBody body) {
+    public static MessageBody withoutName(MessageBody body) {
         var headers = new TreeMap<>(body.headers());
         headers.remove(ReservedHeaders.NAME);
         return body.withHeaders(headers);

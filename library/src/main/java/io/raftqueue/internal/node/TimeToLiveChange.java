@@ -51,7 +51,7 @@ final class TimeToLiveChange {
     /** Completes with the id after the last message. */
     private CompletableFuture<Long> extendFrom(long fromId) {
         return node.backend
-                .submit(step(fromId), node.deadline(node.options.deadline()))
+                .submit(step(fromId), node.deadline(node.limits.timeout()))
                 .thenComposeAsync(result -> continueAfter(result, fromId), node.threads);
     }
 

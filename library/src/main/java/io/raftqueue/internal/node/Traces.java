@@ -2,8 +2,8 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.Handler;
 import io.raftqueue.Tracing;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;

@@ -1,6 +1,8 @@
 /**
  * The implementation of the public API. Users hold a {@link io.raftqueue.internal.node.ReplicatedNode} and its
  * {@code ReplicatedQueue}s, which delegate to one {@code QueueBackend}: a local replica, or a client's remote servers.
+ * This package knows no replica: {@code ClientNode} completes the node for a client, and {@code member.MemberNode} for a
+ * member.
  *
  * <p>A send, an ack or a settings change is one command, which {@code ReplicatedQueue} or {@code Leases} submits. Calls
  * that wait for messages go to {@code fetch}, and handlers run in {@code worker}. Neither subpackage depends on this
@@ -13,6 +15,7 @@
  *   <li>{@code BrowseIterator} and {@code Inspection}: read messages without removing them. The log may have relocated
  *       a body ({@code StoredBody}), and a codec may reject it ({@code DecodedResults}).
  *   <li>{@code SettingsChange}: changes the settings of a queue for the whole cluster.
+ *   <li>{@code RequestNumbering}: makes the commands of one HTTP request idempotent.
  *   <li>{@code Traces}: propagates trace context from senders to handlers.
  * </ul>
  *

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.QueueStatsCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.command.StoredMessage;
-import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;

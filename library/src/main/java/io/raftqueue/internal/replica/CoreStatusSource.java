@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.FollowerStatus;
@@ -11,7 +12,6 @@ import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.ReplicaView;

@@ -2,6 +2,8 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.ConsensusListener;
@@ -28,7 +30,6 @@ import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.LinearizableReads;
-import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
 import java.util.ArrayList;

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;

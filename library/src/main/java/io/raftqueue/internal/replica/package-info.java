@@ -2,8 +2,8 @@
  * The core of one replica: the path of a command to the log, through the state machine, and back to its caller. It has
  * no thread, clock or socket of its own, so the simulation can run whole clusters in one thread.
  *
- * <p>{@code QueueBackend} and {@code ClusterMember} are what the API needs of a replica. The subpackages depend on each
- * other in one direction: {@code runtime} and {@code offline} use this package, which uses {@code call} and
+ * <p>{@code ClusterMember} is what the API needs of a replica besides a {@code QueueBackend}. The subpackages depend on
+ * each other in one direction: {@code runtime} and {@code offline} use this package, which uses {@code call} and
  * {@code status}. {@code ReplicaCore} and its parts are private to this package:
  *
  * <ul>

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.tls.NodeTls;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +52,7 @@ public interface NodeInternals {
     }
 
     /** Returns the service for Java clients, or null if the node has none. */
-    default @Nullable ClientService clientService() {
+    default @Nullable ClientEndpoint clientService() {
         return null;
     }
 

@@ -9,6 +9,9 @@ import java.util.regex.Pattern;
 public final class Name {
     public static final int MAX_LENGTH = 128;
 
+    /** The queue of a builder that is given no name. */
+    public static final String DEFAULT_QUEUE = "default";
+
     /** The maximum length of an invalid name quoted in an exception. */
     private static final int MAX_QUOTE_LENGTH = 200;
 

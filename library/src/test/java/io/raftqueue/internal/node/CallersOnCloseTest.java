@@ -10,6 +10,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -166,7 +167,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
                 reported.complete(error);
             }
         }));
-        try (var node = ReplicatedNode.start(
+        try (var node = MemberNode.start(
                 options,
                 Clock.SYSTEM,
                 nodeOptions -> {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.replica.NodeReplicas;
 import io.raftqueue.internal.time.Clock;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ class ClusterCallersTest {
                 true,
                 false,
                 List.of());
-        return ReplicatedNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
+        return MemberNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
     }
 
     @ParameterizedTest

@@ -21,6 +21,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.time.Clock;
@@ -191,7 +192,7 @@ class MisbehavingUserCodeTest {
     void aNodeThatCannotBeStartedLeavesNoThread() {
         var options = fixture.replica.options().withListeners(List.of(new NodeListener() {}));
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        assertThatThrownBy(() -> ReplicatedNode.start(
+        assertThatThrownBy(() -> MemberNode.start(
                         options,
                         Clock.SYSTEM,
                         ignored -> {

@@ -16,6 +16,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.time.ManualClock;
@@ -198,7 +199,7 @@ class PipeliningTest {
             }
         };
         try (var logged = new LoggedLines("io.raftqueue.internal.node.worker.HandlingWorker");
-                ReplicatedNode node = ReplicatedNode.withBackend(replica.options(), clock, options -> replica)) {
+                ReplicatedNode node = MemberNode.withBackend(replica.options(), clock, options -> replica)) {
             RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
             send(queue, 1_200, 0);
             try (Worker worker = (pipelined ? queue.pipelined() : queue)

@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.ReverseProxy;
@@ -78,7 +79,7 @@ public final class SingleNodeFixture implements AutoCloseable {
             ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
         }
         var opened = new InMemoryReplica[1];
-        node = ReplicatedNode.start(
+        node = MemberNode.start(
                 options(maxMessageBytes, listeners),
                 Clock.SYSTEM,
                 nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions),

@@ -16,6 +16,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;
@@ -53,8 +54,7 @@ class WorkerResilienceTest {
     private volatile Function<Command, @Nullable RuntimeException> gate = command -> null;
 
     private final Backend replica = new Backend(SingleNodeFixture.options(1_000));
-    private final ReplicatedNode node =
-            ReplicatedNode.withBackend(replica.options(), replica.clock(), options -> replica);
+    private final ReplicatedNode node = MemberNode.withBackend(replica.options(), replica.clock(), options -> replica);
     private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final CountDownLatch proceed = new CountDownLatch(1);

@@ -11,6 +11,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +31,7 @@ class WorkerTimingTest {
     private final ManualClock clock = new ManualClock(0);
 
     private final InMemoryReplica replica = new InMemoryReplica(SingleNodeFixture.options(1_000), clock);
-    private final ReplicatedNode node = ReplicatedNode.withBackend(replica.options(), clock, options -> replica);
+    private final ReplicatedNode node = MemberNode.withBackend(replica.options(), clock, options -> replica);
     private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
 
     private final CompletableFuture<Delivery<String>> started = new CompletableFuture<>();

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
@@ -13,7 +14,6 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -10,7 +10,7 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
-import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.spi.ClientEndpoint;
 import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
@@ -40,14 +40,14 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
     }
 
     private CompletableFuture<Response> handle(Call call) {
-        ClientService service = NodeInternals.of(node).clientService();
+        ClientEndpoint service = NodeInternals.of(node).clientService();
         if (service == null) {
             throw Problem.NOT_FOUND.reject("this node does not serve Java clients");
         }
         return call.handleAsBatch(() -> respond(call, service));
     }
 
-    private CompletableFuture<Response> respond(Call call, ClientService service) {
+    private CompletableFuture<Response> respond(Call call, ClientEndpoint service) {
         ClientRequest.Envelope envelope = ClientRequest.decode(call.takeBody());
         ClientRequest request = envelope.request();
         boolean longPoll = request instanceof ClientRequest.Await || request instanceof ClientRequest.AwaitLease;

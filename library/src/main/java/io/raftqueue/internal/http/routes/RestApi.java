@@ -5,7 +5,7 @@ import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.QueueDiagnostics;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
-import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.spi.ClientEndpoint;
 import io.raftqueue.internal.spi.NodeInternals;
 
 /** The REST API of a node, with the endpoint of the Java client and the web UI. */
@@ -18,7 +18,7 @@ public record RestApi(RaftNode node) implements Protocol {
         new AdminRoutes(node, server.inFlight(), server.accessControl(), reports).addTo(routes);
         new QueueRoutes(node, server.blocking(), reports).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
-        ClientService clients =
+        ClientEndpoint clients =
                 server.accessControl().hasAccessFile() ? NodeInternals.of(node).clientService() : null;
         if (clients != null) {
             clients.verifyPutBacks();

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.FrameQueue;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerLink;
 import io.raftqueue.internal.wire.ByteParts;
 import java.util.function.Consumer;

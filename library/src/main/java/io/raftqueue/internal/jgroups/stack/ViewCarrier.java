@@ -1,8 +1,8 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;

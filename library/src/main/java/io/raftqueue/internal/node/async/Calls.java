@@ -2,8 +2,8 @@ package io.raftqueue.internal.node.async;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.lifecycle.Supervisor;
-import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;

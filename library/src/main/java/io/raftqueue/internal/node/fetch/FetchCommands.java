@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.internal.backend.ClientBackend;
+import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
-import io.raftqueue.internal.replica.ClientBackend;
-import io.raftqueue.internal.replica.HeaderSizes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.TimeText;
 import java.security.SecureRandom;
 import java.time.Duration;

@@ -2,11 +2,10 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
-import io.raftqueue.internal.replica.ClientBackend;
-import io.raftqueue.internal.replica.HeaderSizes;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,10 +115,9 @@ public record FetchedMessage(
         var tally = new HeaderSizes.Tally();
         for (Run run : runs) {
             Result.Taken taken = run.locations();
-            // A client has already received all bodies.
-            boolean releasable = blocking && run.lease() != null && !(backend instanceof ClientBackend);
+            boolean releasable = blocking && run.lease() != null;
             for (int i = 0; i < taken.count(); i++) {
-                if (releasable && tally.isFull()) {
+                if (releasable && tally.isFull() && !backend.prefetchesBodies()) {
                     excess.add(
                             new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, null, null, run.lease()));
                     continue;

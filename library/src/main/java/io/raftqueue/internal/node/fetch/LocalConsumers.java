@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.internal.backend.ClientBackend;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.replica.ClientBackend;
-import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.time.Clock;
 import java.util.Collection;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.raftqueue.Backoff;
 import io.raftqueue.HandlerFailure;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;

@@ -10,7 +10,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
 import io.raftqueue.internal.node.worker.Settlements.Command;

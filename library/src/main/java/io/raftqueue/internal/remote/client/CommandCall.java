@@ -1,13 +1,13 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.backend.CallFuture;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.CommandChecks;
-import io.raftqueue.internal.replica.call.CallFuture;
-import io.raftqueue.internal.replica.call.OpenCall;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
-import io.raftqueue.internal.replica.call.OpenCall;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

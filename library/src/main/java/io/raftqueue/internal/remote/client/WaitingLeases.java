@@ -105,7 +105,7 @@ final class WaitingLeases {
         }
     }
 
-    /** See {@link io.raftqueue.internal.replica.QueueBackend#leaseOnArrival}. */
+    /** See {@link io.raftqueue.internal.backend.ClientBackend#leaseOnArrival}. */
     @Nullable
     CompletableFuture<Result> start(
             DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {

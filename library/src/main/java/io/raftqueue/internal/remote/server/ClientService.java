@@ -4,6 +4,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
@@ -16,7 +17,7 @@ import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
 import io.raftqueue.internal.replica.ClusterMember;
-import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.spi.ClientEndpoint;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ClusterId;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the requests of remote clients on a node. Thread-safe and non-blocking. */
-public final class ClientService {
+public final class ClientService implements ClientEndpoint {
     /** After this time the client is told that this node has no result, and fails over. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -71,7 +72,7 @@ public final class ClientService {
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
     }
 
-    /** Starts rejecting forged put-backs. Call it before serving clients whose roles are restricted. */
+    @Override
     public void verifyPutBacks() {
         writes.putBacks.enable();
     }
@@ -81,11 +82,7 @@ public final class ClientService {
         return backend.clock().nanoTime() + TIMEOUT_NANOS;
     }
 
-    /**
-     * Handles a request. Rejections are reported in the response.
-     *
-     * @param endWait complete it to end a long poll. The result is then cancelled, unless a lease is being applied
-     */
+    @Override
     public CompletableFuture<byte[]> respond(
             ClientRequest.Envelope envelope, ClientPermissions permissions, CompletableFuture<Void> endWait) {
         CompletableFuture<ProtocolResponse> response;
@@ -155,7 +152,7 @@ public final class ClientService {
         return getAllStats(permissions);
     }
 
-    /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
+    @Override
     public long estimateBytes(ClientRequest request) {
         if (!(request instanceof ClientRequest.Apply apply)) {
             return request instanceof ClientRequest.Browse || request instanceof ClientRequest.Select

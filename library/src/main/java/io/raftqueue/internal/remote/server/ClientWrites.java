@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -13,7 +14,6 @@ import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.server.WaitingClients.Turn;
 import io.raftqueue.internal.replica.ClusterMember;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.remote.server;
 
+import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
-import io.raftqueue.internal.replica.HeaderSizes;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -10,7 +11,6 @@ import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClusterMember;
-import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.Collection;

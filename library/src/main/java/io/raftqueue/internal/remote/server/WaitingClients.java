@@ -1,11 +1,11 @@
 package io.raftqueue.internal.remote.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

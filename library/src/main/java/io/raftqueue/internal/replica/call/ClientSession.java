@@ -3,6 +3,8 @@ package io.raftqueue.internal.replica.call;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
@@ -129,7 +131,7 @@ public final class ClientSession {
         }
 
         @Override
-        RuntimeException timedOutInQueue(long now, String nodeState) {
+        protected RuntimeException timedOutInQueue(long now, String nodeState) {
             return gate == null || gate.isSupported(this)
                     ? super.timedOutInQueue(now, nodeState)
                     : VersionGate.rejection(this, nodeState);

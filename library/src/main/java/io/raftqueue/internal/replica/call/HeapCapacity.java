@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.EncodedMessages;
@@ -10,7 +11,6 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
-import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import java.util.Comparator;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.call;
 
+import io.raftqueue.internal.backend.OpenCall;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

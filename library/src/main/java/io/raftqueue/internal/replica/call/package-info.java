@@ -1,9 +1,9 @@
 /**
  * The life cycle of a call, from admission to response. This package knows its replica only as a {@code SessionHost}.
+ * {@code backend.OpenCalls} tracks the deadlines.
  *
  * <ul>
  * <li>{@code HeapCapacity} decides whether the heap can hold what a command adds.
- * <li>{@code OpenCalls} tracks every pending call until its deadline; {@code OpenCall} is one of them.
  * <li>{@code ClientSession} packs commands into numbered batches, sends them to the leader, and resends them after a
  *     failover. {@code BatchLinger} decides when a batch is sent.
  * <li>{@code VersionGate} holds or rejects the next command if a member may be unable to read it.
@@ -11,8 +11,7 @@
  * <li>{@code LinearizableReads} serves reads, which need no log entry.
  * </ul>
  *
- * <p>Invariant: a call fails with "not applied" only when that is certain. {@code ClientSessionTest} and
- * {@code OpenCallsTest} check this.
+ * <p>Invariant: a call fails with "not applied" only when that is certain. {@code ClientSessionTest} checks this.
  */
 @NullMarked
 package io.raftqueue.internal.replica.call;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica.runtime;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
-import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.replica.runtime;
 
 import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.ClusterMember;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 
 /** A member of the cluster that serves queue calls from its own copy of the state. */

@@ -2,12 +2,12 @@ package io.raftqueue.internal.remote.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.BodyCache.BrowsedBody;
-import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.heap.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;

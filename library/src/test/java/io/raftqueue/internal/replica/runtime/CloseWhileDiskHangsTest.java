@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.replica.CoreProbe;
-import io.raftqueue.internal.replica.call.OpenCall;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

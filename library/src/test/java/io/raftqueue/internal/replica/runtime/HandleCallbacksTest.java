@@ -19,7 +19,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.time.Clock;
@@ -72,7 +72,7 @@ class HandleCallbacksTest {
                 false,
                 false,
                 List.of());
-        node = ReplicatedNode.withBackend(
+        node = MemberNode.withBackend(
                 options,
                 Clock.SYSTEM,
                 nodeOptions -> replica = new RunningReplica(

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica;
+package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.Clock;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queue calls that the API is built on, served by a local {@code Replica} or by remote servers. What only one of
- * them has is in {@link ClusterMember} and {@link ClientBackend}.
+ * them has is in {@code ClusterMember} and {@link ClientBackend}.
  * Futures fail with {@link io.raftqueue.RaftQueueException}s
  * only. Callbacks run on the backend's threads: do not block in them. Deadlines are values of
  * {@link #clock}.
@@ -39,6 +40,16 @@ public interface QueueBackend extends AutoCloseable {
     /** The heap budget of this backend and of its callers. */
     default HeapBudget heap() {
         return HeapBudget.ofThisProcess();
+    }
+
+    /** The part of the {@link #heap} that large batches of sends share. */
+    default LargeBatches largeBatches() {
+        return heap().largeBatches();
+    }
+
+    /** Whether a batch must fit the limit of {@link #largeBatches} by itself, because this process has to store it. */
+    default boolean storesBatches() {
+        return true;
     }
 
     /** Recovers this backend and its callers when the JVM has run out of memory. It ends when this backend closes. */
@@ -136,6 +147,19 @@ public interface QueueBackend extends AutoCloseable {
      */
     long secret();
 
+    /** Whether the {@link #secret} may be 0 after a read barrier only because this process may not know it. */
+    default boolean mayLackSecret() {
+        return false;
+    }
+
+    /**
+     * Converts the queue uid of a take or lease to the one that its cluster uses, for receipts. They differ only on a
+     * client: see {@code ClusterEpochs}.
+     */
+    default long clusterUid(long queueUid) {
+        return queueUid;
+    }
+
     /**
      * Returns the body of a message that is in a queue or was recently taken. {@link Result.Taken} and
      * {@link StoredMessage} provide the arguments. May block on the disk.
@@ -147,6 +171,11 @@ public interface QueueBackend extends AutoCloseable {
     /** Like {@link #body}, but returns null instead of blocking. */
     @Nullable
     MessageBody cachedBody(long bodyQueue, long body);
+
+    /** Whether the bodies of a take or lease arrive with its result, so that leaving some unread saves no memory. */
+    default boolean prefetchesBodies() {
+        return false;
+    }
 
     /** What this backend knows about large headers. */
     default HeaderSizes headerSizes() {

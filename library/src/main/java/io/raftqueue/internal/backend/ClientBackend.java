@@ -1,8 +1,9 @@
-package io.raftqueue.internal.replica;
+package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.heap.LargeBatches;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -42,9 +43,24 @@ public interface ClientBackend extends QueueBackend {
     /** Registers a listener for fetches from a queue that a server rejects. */
     void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener);
 
-    /**
-     * Converts the queue uid of a take or lease to the one that its cluster uses, for receipts: see
-     * {@code ClusterEpochs}.
-     */
-    long clusterUid(long queueUid);
+    @Override
+    default LargeBatches largeBatches() {
+        return heap().clientBatches();
+    }
+
+    @Override
+    default boolean storesBatches() {
+        return false;
+    }
+
+    /** Servers withhold the secret from a client that may not receive. */
+    @Override
+    default boolean mayLackSecret() {
+        return secret() == 0;
+    }
+
+    @Override
+    default boolean prefetchesBodies() {
+        return true;
+    }
 }

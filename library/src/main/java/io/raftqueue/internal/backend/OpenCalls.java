@@ -1,11 +1,11 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.backend;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.OpenCall.Stage;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
-import io.raftqueue.internal.replica.call.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

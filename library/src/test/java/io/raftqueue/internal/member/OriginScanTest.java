@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -19,7 +19,7 @@ class OriginScanTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
     @AutoClose
-    private final ReplicatedNode node = (ReplicatedNode) TestNodes.temporary();
+    private final MemberNode node = (MemberNode) TestNodes.temporary();
 
     private final RaftQueue<String> parked = node.queue("parked", PayloadCodec.string());
     private final OriginScan scan;
@@ -44,7 +44,7 @@ class OriginScanTest {
         List<String> sources = List.of("a", "b");
         sources.forEach(scan::addSource);
         return sources.stream()
-                .map(source -> scan.estimate(node.backend.queueStats(source), node.backend.queueStats("parked")))
+                .map(source -> scan.estimate(node.replica.queueStats(source), node.replica.queueStats("parked")))
                 .toList();
     }
 

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.MembershipException;

@@ -1,12 +1,15 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.time.Clock;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -23,7 +26,10 @@ final class OriginScans {
     private static final long INTERVAL_MILLIS = 1_000;
     private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final ReplicatedNode node;
+    private final MemberNode node;
+    private final Clock clock;
+    private final ScheduledExecutorService timer;
+    private final Executor readers;
 
     /** By the name of the queue, which its sources keep while it is deleted and created again. */
     private final ConcurrentNavigableMap<String, OriginScan> scans = new ConcurrentSkipListMap<>();
@@ -34,18 +40,21 @@ final class OriginScans {
     /** The queue that had the last turn. Only the running round uses it. */
     private String lastQueue = "";
 
-    OriginScans(ReplicatedNode node) {
+    OriginScans(MemberNode node, Clock clock, ScheduledExecutorService timer, Executor readers) {
         this.node = node;
+        this.clock = clock;
+        this.timer = timer;
+        this.readers = readers;
     }
 
     long count(MovedDeadLetters moved) {
-        ReplicatedQueueStats source = node.backend.queueStats(moved.source());
-        ReplicatedQueueStats holder = node.backend.queueStats(moved.holder());
+        ReplicatedQueueStats source = node.replica.queueStats(moved.source());
+        ReplicatedQueueStats holder = node.replica.queueStats(moved.holder());
         if (source == null) {
             return 0;
         }
         if (!scheduled.getAndSet(true)) {
-            var unused = node.threads.timer.scheduleWithFixedDelay(
+            var unused = timer.scheduleWithFixedDelay(
                     DaemonThreads.repeatable(this::tick), INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
         OriginScan scan = scans.compute(moved.holder(), (name, known) -> {
@@ -58,7 +67,7 @@ final class OriginScans {
 
     private void tick() {
         if (!scans.isEmpty() && !running.get()) {
-            node.threads.readers().execute(this::runRound);
+            readers.execute(this::runRound);
         }
     }
 
@@ -67,8 +76,8 @@ final class OriginScans {
             return;
         }
         try {
-            long end = node.clock.nanoTime() + ROUND_NANOS;
-            advanceInTurn(() -> node.clock.nanoTime() - end < 0);
+            long end = clock.nanoTime() + ROUND_NANOS;
+            advanceInTurn(() -> clock.nanoTime() - end < 0);
         } catch (RaftQueueException e) {
             LOG.debug("cannot count dead letters; the node's own health shows why", e);
         } finally {

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.backend;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.Map;

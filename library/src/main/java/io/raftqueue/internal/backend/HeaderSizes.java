@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica;
+package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -106,7 +106,7 @@ public final class HeaderSizes {
     }
 
     /** Called when a snapshot has replaced the state. */
-    void onSnapshot(Collection<ReplicatedQueueStats> queues) {
+    public void onSnapshot(Collection<ReplicatedQueueStats> queues) {
         unseen.clear();
         for (ReplicatedQueueStats queue : queues) {
             if (queue.totalMessages() > maxUnseenMessages) {
@@ -116,18 +116,18 @@ public final class HeaderSizes {
     }
 
     /** Called when the stats of a queue have changed, before its consumers are woken. */
-    void onChanged(@Nullable ReplicatedQueueStats before, ReplicatedQueueStats now) {
+    public void onChanged(@Nullable ReplicatedQueueStats before, ReplicatedQueueStats now) {
         if (before != null && now.headId() < before.headId() && now.totalMessages() > maxUnseenMessages) {
             unseen.merge(now.name(), new Note(now.uid(), before.headId(), 0, 0), Note::plus);
         }
     }
 
-    void onDeleted(String queue) {
+    public void onDeleted(String queue) {
         unseen.remove(queue);
     }
 
     /** Called before a batch is applied, because applying it may trigger fetches of its messages. */
-    void onApplying(CommandBatch batch) {
+    public void onApplying(CommandBatch batch) {
         long bodies = 0;
         for (Command command : batch.commands()) {
             if (command.bodies() > 0) {

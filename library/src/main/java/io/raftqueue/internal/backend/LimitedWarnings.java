@@ -1,4 +1,4 @@
-package io.raftqueue.internal.net;
+package io.raftqueue.internal.backend;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;

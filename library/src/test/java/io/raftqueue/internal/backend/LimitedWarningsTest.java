@@ -1,4 +1,4 @@
-package io.raftqueue.internal.net;
+package io.raftqueue.internal.backend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.codec.PayloadCodec;
@@ -28,7 +28,7 @@ final class OriginScan {
         }
     }
 
-    private final ReplicatedNode node;
+    private final MemberNode node;
     private final String queue;
 
     /** Of the queue when this scan was created; 0 if it did not exist. */
@@ -51,14 +51,14 @@ final class OriginScan {
     private long nextId;
     private long endId;
 
-    OriginScan(ReplicatedNode node, String queue) {
+    OriginScan(MemberNode node, String queue) {
         this.node = node;
         this.queue = queue;
         this.uid = currentUid();
     }
 
     private long currentUid() {
-        ReplicatedQueueStats stats = node.backend.queueStats(queue);
+        ReplicatedQueueStats stats = node.replica.queueStats(queue);
         return stats == null ? 0 : stats.uid();
     }
 
@@ -116,7 +116,7 @@ final class OriginScan {
 
     /** Returns false if nothing has changed. */
     private boolean begin(Map<Long, Long> departed) {
-        ReplicatedQueueStats stats = node.backend.queueStats(queue);
+        ReplicatedQueueStats stats = node.replica.queueStats(queue);
         if (stats == null) {
             return false;
         }
@@ -138,7 +138,7 @@ final class OriginScan {
     private Map<Long, Long> readSources() {
         Map<Long, Long> departed = new HashMap<>();
         for (String source : Set.copyOf(sources)) {
-            ReplicatedQueueStats stats = node.backend.queueStats(source);
+            ReplicatedQueueStats stats = node.replica.queueStats(source);
             if (stats == null || !queue.equals(stats.settings().deadLetterQueue())) {
                 sources.remove(source);
             } else {

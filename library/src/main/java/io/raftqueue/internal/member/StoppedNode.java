@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.member;
 
 import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
@@ -10,6 +10,8 @@ import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.node.Inspection;
+import io.raftqueue.internal.node.StoredBody;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.backend;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.lifecycle.Supervisor;
@@ -40,7 +40,7 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
 
     public final int size;
     /** The heap bytes that it uses while queued; 0 if negligible. */
-    final long heap;
+    public final long heap;
 
     final boolean mutates;
     public final long since;
@@ -199,12 +199,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     }
 
     /** The exception for a call whose deadline passed while it was queued. */
-    RuntimeException timedOutInQueue(long now, String nodeState) {
+    protected RuntimeException timedOutInQueue(long now, String nodeState) {
         return new NoLeaderException(
                 "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + nodeState + ")");
     }
 
-    String elapsed(long now) {
+    public final String elapsed(long now) {
         return TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(now - since));
     }
 }

@@ -1,0 +1,17 @@
+/**
+ * What a member and a client share below the API. This package knows commands and results, but no state, log,
+ * consensus, network or replica.
+ *
+ * <ul>
+ *   <li>{@code QueueBackend} is what the API needs to serve queue calls. {@code ClientBackend} adds the long polls that
+ *       replace a local copy of the state.
+ *   <li>{@code OpenCalls} tracks every pending call until its deadline; {@code OpenCall} is one of them, and
+ *       {@code CallFuture} its future. A call fails with "not applied" only when that is certain ({@code OpenCallsTest}).
+ *   <li>{@code HeaderSizes} estimates the memory that the headers of fetched messages need.
+ *   <li>{@code LimitedWarnings} keeps a repeated failure from flooding the log.
+ * </ul>
+ */
+@NullMarked
+package io.raftqueue.internal.backend;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,191 @@
+package io.raftqueue.internal.member;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.node.CallLimits;
+import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.tls.NodeTls;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** A node that is a member of the cluster. Adds what needs a local {@link Replica} to the queue calls that it inherits. */
+public final class MemberNode extends ReplicatedNode {
+    final Replica replica;
+    private final NodeOptions options;
+    private final OriginScans originScans;
+
+    /** Serves remote clients. Created on the first client request. */
+    @GuardedBy("this")
+    private @Nullable ClientService clientService;
+
+    private MemberNode(
+            NodeOptions options,
+            Clock clock,
+            Function<NodeOptions, Replica> opener,
+            ToLongFunction<MemoryLimits> maxFetchedBytes) {
+        super(
+                options.id(),
+                new CallLimits(options.deadline(), options.maxMessageBytes(), options.maxBatchBytes()),
+                options.listeners(),
+                clock,
+                relay -> opener.apply(options.withListeners(List.of(relay))),
+                maxFetchedBytes);
+        this.replica = (Replica) backend; // which the opener returned
+        this.options = options;
+        this.originScans = new OriginScans(this, clock, threads.timer, threads.readers());
+    }
+
+    /** Starts a member of a cluster. */
+    public static MemberNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap));
+    }
+
+    /**
+     * Starts a member on another replica. Visible for tests.
+     *
+     * @param opener creates the replica, which must use the same clock
+     */
+    public static MemberNode withBackend(NodeOptions options, Clock clock, Function<NodeOptions, Replica> opener) {
+        return new MemberNode(options, clock, opener, MemoryLimits::fetchedMessages);
+    }
+
+    /**
+     * Like {@link #withBackend}, with an explicit memory limit. Visible for tests.
+     *
+     * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
+     */
+    public static MemberNode start(
+            NodeOptions options, Clock clock, Function<NodeOptions, Replica> opener, long maxFetchedBytes) {
+        return new MemberNode(options, clock, opener, limits -> maxFetchedBytes);
+    }
+
+    @Override
+    public NodeStatus status() {
+        return replica.status();
+    }
+
+    @Override
+    public Map<String, Object> protocolBeans() {
+        return replica.protocolBeans();
+    }
+
+    @Override
+    public @Nullable NodeTls tls() {
+        return replica.tls();
+    }
+
+    @Override
+    public synchronized ClientService clientService() {
+        ClientService service = clientService;
+        if (service == null) {
+            service = new ClientService(replica, replica, options, threads.timer, threads.readers());
+            clientService = service;
+        }
+        return service;
+    }
+
+    @Override
+    public boolean refusesSends(String queue) {
+        return replica.refusesSends(queue);
+    }
+
+    @Override
+    protected boolean refusesLeases(ReplicatedQueueStats queue) {
+        return replica.refusesLeases(queue);
+    }
+
+    @Override
+    public long countMoved(MovedDeadLetters moved) {
+        return originScans.count(moved);
+    }
+
+    @Override
+    public int queueCount() {
+        QueueStatsTable table = replica.queueStatsTable();
+        return table == null ? -1 : table.size();
+    }
+
+    @Override
+    public @Nullable QueueChanges queueChanges(long version) {
+        QueueStatsTable table = replica.queueStatsTable();
+        if (table == null) {
+            return null;
+        }
+        QueueStatsTable.Changes changes = table.changesSince(version);
+        return new QueueChanges(
+                changes.version(), stats(changes.changed()).toList(), changes.deleted(), changes.complete());
+    }
+
+    /**
+     * Sends one join request for this node to the member at this Raft address; {@link #status} shows the outcome. With
+     * TLS no token is needed, because the name in the node's certificate authenticates it.
+     */
+    public void requestJoin(String raftAddress) {
+        replica.requestJoin(raftAddress);
+    }
+
+    @Override
+    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline) {
+        return onCallbackThread(replica.join(id, raftAddress, deadline(deadline)));
+    }
+
+    @Override
+    public CompletableFuture<Void> remove(String id, boolean force, Duration deadline) {
+        return onCallbackThread(replica.remove(id, force, deadline(deadline)));
+    }
+
+    @Override
+    public CompletableFuture<Void> lead(String id, Duration deadline) {
+        checkRunning();
+        CompletableFuture<Void> done = new LeadershipTransfer(
+                        this::status, replica::transferLeadership, clock, threads.timer, id, deadline(deadline))
+                .start();
+        whenClosedDuring(
+                done,
+                () -> done.completeExceptionally(new OutcomeUnknownException(
+                        "node " + id() + " is closing, and transfers leadership to any member")));
+        return onCallbackThread(done);
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        return onCallbackThread(replica.snapshot());
+    }
+
+    @Override
+    protected void writeBackup(OutputStream to) throws IOException, InterruptedException {
+        Calls.awaitInterruptibly(replica.snapshot());
+        replica.backup(to);
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        T inner = replica.unwrap(type, threads);
+        if (inner == null) {
+            throw cannotUnwrap(type);
+        }
+        return inner;
+    }
+}

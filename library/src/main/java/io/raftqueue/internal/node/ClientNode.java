@@ -1,0 +1,101 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.MembershipException;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Role;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.remote.client.RemoteReplica;
+import io.raftqueue.internal.spi.ClientEndpoint;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** The node behind a client's queues, which expose it by {@link RaftQueue#node}. It cannot administer the cluster. */
+final class ClientNode extends ReplicatedNode {
+    private final RemoteReplica remote;
+
+    ClientNode(RemoteReplica remote, CallLimits limits) {
+        super(remote.id(), limits, List.of(), remote.clock(), listener -> remote, MemoryLimits::fetchedMessages);
+        this.remote = remote;
+    }
+
+    /** {@link NodeStatus} has no role for a client; released versions report a follower. */
+    @Override
+    public NodeStatus status() {
+        List<String> notReady = remote.notReady();
+        ServerInfo server = remote.serverInfo();
+        return new NodeStatus(
+                id(),
+                server.shortClusterId(),
+                isClosed() ? Role.SHUTDOWN : Role.FOLLOWER,
+                server.leaderId().isEmpty() ? null : server.leaderId(),
+                null,
+                server.leaderAddress().isEmpty() ? null : server.leaderAddress(),
+                0,
+                0,
+                0,
+                0,
+                List.of(),
+                notReady,
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                notReady.isEmpty() ? null : notReady.get(0),
+                false,
+                false);
+    }
+
+    @Override
+    protected boolean refusesLeases(ReplicatedQueueStats queue) {
+        return false;
+    }
+
+    @Override
+    public ClientEndpoint clientService() {
+        throw notAMember();
+    }
+
+    @Override
+    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline) {
+        throw notAMember();
+    }
+
+    @Override
+    public CompletableFuture<Void> remove(String id, boolean force, Duration deadline) {
+        throw notAMember();
+    }
+
+    /** The status of a client lists no members, so every id is unknown. */
+    @Override
+    public CompletableFuture<Void> lead(String id, Duration deadline) {
+        checkRunning();
+        return onCallbackThread(CompletableFuture.failedFuture(
+                new MembershipException(MembershipException.Reason.UNKNOWN_MEMBER, "no member is called " + id)));
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        throw notAMember();
+    }
+
+    @Override
+    protected void writeBackup(OutputStream to) {
+        throw notAMember();
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        throw cannotUnwrap(type);
+    }
+
+    private static UnsupportedOperationException notAMember() {
+        return new UnsupportedOperationException(
+                "a client is not a cluster member: call this on a node of the cluster");
+    }
+}

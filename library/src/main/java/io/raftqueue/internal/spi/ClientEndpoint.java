@@ -1,0 +1,22 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.internal.remote.ClientPermissions;
+import io.raftqueue.internal.remote.ClientRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** A node's side of the Java client's protocol, as the HTTP server sees it. Thread-safe and non-blocking. */
+public interface ClientEndpoint {
+    /** Starts rejecting forged put-backs. Call it before serving clients whose roles are restricted. */
+    void verifyPutBacks();
+
+    /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
+    long estimateBytes(ClientRequest request);
+
+    /**
+     * Handles a request. Rejections are reported in the response.
+     *
+     * @param endWait complete it to end a long poll. The result is then cancelled, unless a lease is being applied
+     */
+    CompletableFuture<byte[]> respond(
+            ClientRequest.Envelope envelope, ClientPermissions permissions, CompletableFuture<Void> endWait);
+}

@@ -1,0 +1,48 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.MembershipException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** What the node of a client's queue answers to the calls that need a member. */
+class ClientNodeTest {
+    private static final Duration WAIT = Duration.ofMinutes(1);
+
+    @AutoClose
+    private final SingleNodeFixture fixture = new SingleNodeFixture(SingleNodeFixture.AccessMode.CLIENT);
+
+    private final RaftNode node = fixture.queue().node();
+
+    @Test
+    void administrationIsUnsupported() {
+        List<ThrowingCallable> calls = List.of(
+                () -> node.join("other", "localhost:1", WAIT).join(),
+                () -> node.remove("other", false, WAIT).join(),
+                () -> node.snapshot().join(),
+                () -> node.backup(OutputStream.nullOutputStream()),
+                () -> NodeInternals.of(node).clientService());
+        assertThat(calls)
+                .allSatisfy(call -> assertThatThrownBy(call)
+                        .isInstanceOf(UnsupportedOperationException.class)
+                        .hasMessageContaining("a client is not a cluster member"));
+        assertThatThrownBy(() -> node.unwrap(RaftHandle.class)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void noMemberIsKnownToLead() {
+        assertThatThrownBy(() -> node.lead(fixture.node.id(), WAIT).join())
+                .cause()
+                .isInstanceOf(MembershipException.class)
+                .hasMessageContaining("no member is called " + fixture.node.id());
+    }
+}
