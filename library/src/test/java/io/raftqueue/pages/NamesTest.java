@@ -86,6 +86,7 @@ class NamesTest {
                 CLASSES,
                 List.of(
                         Page.of("library/docs/design.md"),
+                        Page.of(".github/CODE-MAP.md"),
                         Page.of("library/docs/benchmarks.md"),
                         Page.of("library/docs/jgroups-raft.md")));
         assertThat(classes).containsKeys("ClientSession", "Consensus", "Applier");
@@ -110,7 +111,7 @@ class NamesTest {
     @Test
     void packageMapListsEveryPackage() throws Exception {
         List<String> packages = new ArrayList<>();
-        for (List<String> row : Page.of("library/docs/design.md").tables("## Package map")) {
+        for (List<String> row : Page.of(".github/CODE-MAP.md").tables("## Package map")) {
             packages.addAll(Page.code(row.get(0)));
         }
         List<String> actual = new ArrayList<>();
