@@ -2,9 +2,13 @@ package io.raftqueue.internal.jgroups.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The claims as the node at a:1 sees them. The first letter of another node's name gives its address. */
 @Tag("deterministic")
@@ -92,5 +96,21 @@ class AddressClaimsTest {
         assertThat(claims.maySend(null)).isTrue();
         pings(20, "b-restarted");
         assertThat(claims.maySend(null)).isTrue();
+    }
+
+    /** Some address seems to have two nodes all the time, but no two nodes ever run at one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"b-again", "c-restarted"})
+    void crashesInARowOnlyDelayAnEmptyNode(String second) {
+        answer("b-crashed", "c", "b-restarted");
+        pings(4, "c", "b-restarted");
+        String other = second.startsWith("b") ? "c" : "b-restarted";
+        List<String> warnings = new ArrayList<>();
+        for (int ping = 0; ping < 20; ping++) {
+            answer(second, other);
+            warnings.add(claims.onPing());
+        }
+        assertThat(claims.maySend(null)).isTrue();
+        assertThat(warnings).containsOnlyNulls();
     }
 }
