@@ -38,6 +38,10 @@ final class AddressClaims<N> {
         UUID cluster;
 
         int unanswered;
+
+        /** Pings since it appeared or was last silent, up to {@link #PINGS_UNTIL_CERTAIN}. */
+        int age;
+
         boolean refused;
 
         Claim(String address) {
@@ -58,9 +62,6 @@ final class AddressClaims<N> {
     /** As of this node's last frame. */
     @GuardedBy("this")
     private @Nullable UUID ownCluster;
-
-    @GuardedBy("this")
-    private int pingsWithDuplicate;
 
     /** The duplicate address that bars this node from entering a cluster. */
     @GuardedBy("this")
@@ -100,16 +101,14 @@ final class AddressClaims<N> {
 
     /** Counts a ping to each node. Returns an address at which two nodes certainly run, or null. */
     synchronized @Nullable String onPing() {
-        claims.values().forEach(claim -> claim.unanswered++);
-        String duplicate = addressWithMoreClaimantsThan(1);
-        pingsWithDuplicate = duplicate == null ? 0 : Math.min(pingsWithDuplicate + 1, PINGS_UNTIL_CERTAIN);
-        if (pingsWithDuplicate < PINGS_UNTIL_CERTAIN) {
-            return null;
+        for (Claim claim : claims.values()) {
+            claim.unanswered++;
+            claim.age = claim.answers() ? Math.min(claim.age + 1, PINGS_UNTIL_CERTAIN) : 0;
         }
         if (barredBy == null) {
-            barredBy = addressWithMoreClaimantsThan(claimants(ownAddress));
+            barredBy = addressWithMoreClaimantsThan(claimants(ownAddress, 0), PINGS_UNTIL_CERTAIN);
         }
-        return duplicate;
+        return addressWithMoreClaimantsThan(1, PINGS_UNTIL_CERTAIN);
     }
 
     /** Whether this node, which is in this cluster or in none, may send a frame. */
@@ -173,13 +172,13 @@ final class AddressClaims<N> {
 
     @GuardedBy("this")
     private boolean isOutnumbered(String address) {
-        return addressWithMoreClaimantsThan(claimants(address)) != null;
+        return addressWithMoreClaimantsThan(claimants(address, 0), 0) != null;
     }
 
     @GuardedBy("this")
-    private @Nullable String addressWithMoreClaimantsThan(int count) {
+    private @Nullable String addressWithMoreClaimantsThan(int count, int minAge) {
         for (Claim claim : claims.values()) {
-            if (claimants(claim.address) > count) {
+            if (claimants(claim.address, minAge) > count) {
                 return claim.address;
             }
         }
@@ -188,10 +187,10 @@ final class AddressClaims<N> {
 
     /** Counts the running nodes with this address, including refused ones and this one. */
     @GuardedBy("this")
-    private int claimants(String address) {
+    private int claimants(String address, int minAge) {
         int count = address.equals(ownAddress) ? 1 : 0;
         for (Claim claim : claims.values()) {
-            count += claim.answers() && claim.address.equals(address) ? 1 : 0;
+            count += claim.answers() && claim.age >= minAge && claim.address.equals(address) ? 1 : 0;
         }
         return count;
     }
