@@ -14,6 +14,11 @@ public interface PeerLinks {
      */
     void send(String address, @Nullable String to, ByteParts frame, boolean bulk);
 
+    /** Sends a small frame that must not overtake earlier ones of this method, or arrive without them. */
+    default void sendInOrder(String address, @Nullable String to, ByteParts frame) {
+        send(address, to, frame, false);
+    }
+
     /** Sends the frame that each member gets every second. */
     void sendPresence(String address, @Nullable String to, ByteParts frame);
 

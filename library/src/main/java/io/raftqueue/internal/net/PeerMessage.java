@@ -32,6 +32,14 @@ public sealed interface PeerMessage {
     }
 
     /**
+     * Whether this is a vote, or what a voter tells the candidate first. The winner uses that at once, and nobody repeats
+     * it, so these messages must stay in order.
+     */
+    default boolean isPartOfVote() {
+        return false;
+    }
+
+    /**
      * A message with its sender and target.
      *
      * @param clusterId null if the sender does not belong to a cluster yet
@@ -59,6 +67,12 @@ public sealed interface PeerMessage {
         @Override
         public boolean isBulk() {
             return envelope.message() instanceof RaftMessage.AppendRequest;
+        }
+
+        @Override
+        public boolean isPartOfVote() {
+            return envelope.message() instanceof RaftMessage.VoteResponse
+                    || envelope.message() instanceof RaftMessage.VoteWithLog;
         }
     }
 
@@ -184,6 +198,11 @@ public sealed interface PeerMessage {
         static PeerMessage read(WireReader in) {
             return new WallClockTime(in.getLong());
         }
+
+        @Override
+        public boolean isPartOfVote() {
+            return true;
+        }
     }
 
     /**
@@ -196,6 +215,11 @@ public sealed interface PeerMessage {
 
         static PeerMessage read(WireReader in) {
             return new Restored();
+        }
+
+        @Override
+        public boolean isPartOfVote() {
+            return true;
         }
     }
 

@@ -38,9 +38,10 @@ import org.slf4j.LoggerFactory;
  * and {@link AddressClaims} decides which one holds each.
  *
  * <p>Any call into the stack may block, so each member has its own sending threads. Bulk frames are ordinary unicasts,
- * because they need order, flow control and all their fragments. Everything else is small and is repeated if it is
- * lost, so it bypasses retransmission, flow control and the application's messages. Nothing is sent to a node that has
- * stopped answering, because the stack would keep it all for retransmission. Thread-safe.
+ * because they need order, flow control and all their fragments. So are those of {@link #sendInOrder}. Everything else
+ * is small and is repeated if it is lost, so it bypasses retransmission, flow control and the application's messages.
+ * Nothing is sent to a node that has stopped answering, because the stack would keep it all for retransmission.
+ * Thread-safe.
  */
 @MBean(description = "Carries RaftQueue's messages to members of the view")
 final class ViewCarrier extends Carrier {
@@ -348,6 +349,11 @@ final class ViewCarrier extends Carrier {
                 (bulk ? peer.bulk : peer.control).add(FRAME.concat(frame), to);
             }
         }
+    }
+
+    @Override
+    public void sendInOrder(String address, @Nullable String to, ByteParts frame) {
+        send(address, to, frame, true);
     }
 
     /** Every claimant gets it, and so learns the cluster of this node. */

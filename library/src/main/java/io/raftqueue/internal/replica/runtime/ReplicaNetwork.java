@@ -82,10 +82,12 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         String name = tls == null || to == null ? null : inbox().idOf(to);
         if (message.message() instanceof PeerMessage.Presence) {
             links().sendPresence(raftAddress, name, frame);
-        } else if (to == null || inbox().isPeer(to)) {
-            links().send(raftAddress, name, frame, message.message().isBulk());
-        } else {
+        } else if (to != null && !inbox().isPeer(to)) {
             links().sendToNonMember(raftAddress, frame);
+        } else if (message.message().isPartOfVote()) {
+            links().sendInOrder(raftAddress, name, frame);
+        } else {
+            links().send(raftAddress, name, frame, message.message().isBulk());
         }
     }
 
