@@ -84,6 +84,34 @@ class WorkerTimingTest {
         }
     }
 
+    /** The cluster may have applied the command at once, so a late response must not make the lease seem longer. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anExtendedLeaseCountsFromTheRequest(boolean byHandler) {
+        queue.configure(settings -> settings.lease(ofSeconds(2)));
+        startHandler(WorkerOptions.of(1));
+        Delivery<String> delivery = started.join();
+        clock.advanceToDeadlineIn(ofMillis(500));
+        clock.awaitDeadlineIn(ofMillis(500));
+        replica.holdResponses();
+        if (byHandler) {
+            Future<?> unused = runOnNewThread(() -> {
+                delivery.extend(ofSeconds(2));
+                return true;
+            });
+        } else {
+            clock.advance(ofMillis(500));
+        }
+        await().until(() -> replica.heldResponses() == 1);
+
+        clock.advance(ofMillis(200));
+        Duration before = delivery.leaseRemaining();
+        replica.releaseResponses();
+
+        await().until(() -> !delivery.leaseRemaining().equals(before));
+        assertThat(delivery.leaseRemaining()).isEqualTo(ofMillis(1_800));
+    }
+
     /** Commands that are submitted together share log entries, which {@code ClientSessionTest} shows. */
     @ParameterizedTest
     @ValueSource(ints = {0, 70, 290})

@@ -281,9 +281,9 @@ class PrefetchTest {
         queue.maxDeliveries = 2;
         queue.send(10, 100);
         queue.lease(new LeaseRequest(10, 0, false, 1, false, 0), lost -> {});
-        var quarantine = new Quarantine();
-        var one = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
-        var other = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
+        var host = new SimulatedWorker.Host();
+        var one = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, host);
+        var other = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, host);
         one.handlingNanos = message -> SECOND.toNanos();
         other.handlingNanos = one.handlingNanos;
 

@@ -21,6 +21,13 @@ final class SimulatedQueue {
 
     private record Event(long at, long sequence, Runnable action) {}
 
+    private static final class Timeline {
+        final PriorityQueue<Event> events =
+                new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::sequence));
+        long elapsed;
+        long sequence;
+    }
+
     private static final class Stored {
         final long id;
         final int size;
@@ -28,7 +35,9 @@ final class SimulatedQueue {
         /** The messages of its group that are neither acknowledged nor dead, or null if it has no group. */
         final @Nullable TreeMap<Long, Stored> group;
 
+        /** Whether a handler has succeeded with it or rejected it, so that the messages behind it may start. */
         boolean succeeded;
+
         int deliveries;
         int expirations;
         long expiresAt;
@@ -54,7 +63,13 @@ final class SimulatedQueue {
         boolean settled;
         boolean ended;
         boolean started;
+        boolean returned;
+
+        /** Called when the queue lets the lease expire. */
+        Runnable onExpired = () -> {};
+
         private List<Leased> run = List.of();
+        private @Nullable Leased previousInRun;
 
         private Leased(Stored stored, long leaseNanos, long now) {
             this.stored = stored;
@@ -74,6 +89,20 @@ final class SimulatedQueue {
                     || stored.group.headMap(id()).values().stream()
                             .allMatch(earlier -> earlier.succeeded
                                     || batch.subList(0, batch.indexOf(this)).contains(earlier.current));
+        }
+
+        /** Like {@link #isNextInGroup} for its run, which the messages without a group can form too. */
+        boolean isNextInRun(List<Leased> batch) {
+            return previousInRun == null
+                    || previousInRun.stored.succeeded
+                    || batch.subList(0, batch.indexOf(this)).contains(previousInRun);
+        }
+
+        /** Returns whether it must not be acknowledged if this earlier message of its batch returns to the queue. */
+        boolean follows(Leased earlier) {
+            return runEnd() != 0
+                    && earlier.runEnd() != 0
+                    && (hasGroup() ? runEnd() == earlier.runEnd() : !earlier.hasGroup());
         }
 
         /** Returns whether the queue has given the message to nobody else since. */
@@ -138,7 +167,7 @@ final class SimulatedQueue {
 
         @Override
         public boolean isReturned() {
-            return false; // the simulated handlers fail only by throwing
+            return returned;
         }
 
         @Override
@@ -162,8 +191,8 @@ final class SimulatedQueue {
     int acked;
     final List<Long> dead = new ArrayList<>();
 
-    private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::sequence));
+    private final Timeline timeline;
+
     /** The messages that can be leased now. */
     private final TreeMap<Long, Stored> ready = new TreeMap<>();
 
@@ -171,29 +200,36 @@ final class SimulatedQueue {
     private final Map<Long, Stored> leased = new LinkedHashMap<>();
     private final Map<LeaseRequest, Consumer<List<Leased>>> waiting = new LinkedHashMap<>();
     private boolean expiryScheduled;
-    private long elapsed;
-    private long sequence;
     private long lastId;
 
+    SimulatedQueue() {
+        timeline = new Timeline();
+    }
+
+    /** Creates a queue that shares the clock and the event loop of another. */
+    SimulatedQueue(SimulatedQueue other) {
+        timeline = other.timeline;
+    }
+
     long now() {
-        return ORIGIN + elapsed;
+        return ORIGIN + timeline.elapsed;
     }
 
     Duration elapsed() {
-        return Duration.ofNanos(elapsed);
+        return Duration.ofNanos(timeline.elapsed);
     }
 
     void after(long nanos, Runnable action) {
-        events.add(new Event(elapsed + Math.max(0, nanos), sequence++, action));
+        timeline.events.add(new Event(timeline.elapsed + Math.max(0, nanos), timeline.sequence++, action));
     }
 
     void runUntil(BooleanSupplier condition) {
         for (int steps = 0; !condition.getAsBoolean(); steps++) {
-            Event next = events.poll();
+            Event next = timeline.events.poll();
             if (next == null || steps > 5_000_000) {
                 throw new AssertionError((next == null ? "nothing happens after " : "no end after ") + elapsed());
             }
-            elapsed = next.at();
+            timeline.elapsed = next.at();
             next.action().run();
         }
     }
@@ -206,7 +242,7 @@ final class SimulatedQueue {
 
     /** Runs until no timer is set and nothing is in transit. */
     void runUntilIdle() {
-        runUntil(events::isEmpty);
+        runUntil(timeline.events::isEmpty);
     }
 
     void send(int count, int size) {
@@ -275,6 +311,7 @@ final class SimulatedQueue {
                 messages.add(next.current);
                 bytes += next.size;
                 if (pipelined && (next.group != null || request.sequential)) {
+                    next.current.previousInRun = run.isEmpty() ? null : run.get(run.size() - 1);
                     run.add(next.current);
                     next.current.run = run;
                 }
@@ -297,6 +334,7 @@ final class SimulatedQueue {
                 .filter(each -> each.expiresAt - now() <= 0)
                 .toList()
                 .forEach(each -> {
+                    each.current.onExpired.run();
                     each.expirations++;
                     fail(each);
                 });
@@ -349,6 +387,11 @@ final class SimulatedQueue {
             if (kind == Settlement.Kind.ACK) {
                 remove(message);
                 acked++;
+                continue;
+            }
+            if (kind == Settlement.Kind.REJECT) {
+                remove(message);
+                dead.add(message.id);
                 continue;
             }
             returned.add(delivery);

@@ -19,11 +19,34 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Performs the effects of a {@link WorkerMachine} on a {@link SimulatedQueue}, and checks each against the rules. */
 final class SimulatedWorker {
     static final long MAX_PREFETCH_BYTES = 8 << 20;
+
+    private static final long MAX_BATCH_BYTES = 4 << 20;
+
+    /** Longer than any backoff of a worker whose commands succeed. */
+    private static final long MAX_IDLE_NANOS = Duration.ofSeconds(3).toNanos();
+
+    /** What the workers of one node or client share. */
+    static final class Host {
+        final Quarantine quarantine = new Quarantine();
+        final List<SimulatedWorker> workers = new ArrayList<>();
+
+        /** The memory for prefetched messages, of which each worker gets an equal share. */
+        long prefetchBytes = Long.MAX_VALUE;
+
+        void crash() {
+            for (SimulatedWorker worker : workers) {
+                worker.crashed = true;
+                worker.open.forEach(worker.queue::withdraw);
+            }
+        }
+    }
 
     enum Ending {
         RETURNS,
@@ -32,6 +55,8 @@ final class SimulatedWorker {
         SENDS,
         /** Starts an asynchronous ack of its first message, and returns. */
         ACKS,
+        /** Starts to settle some of its messages as {@link #ownSettlement} says, and returns. */
+        SETTLES,
         CRASHES_PROCESS
     }
 
@@ -49,6 +74,9 @@ final class SimulatedWorker {
     Supplier<@Nullable Failure> failure = () -> null;
     ToLongFunction<Leased> handlingNanos = message -> 20_000;
     Function<Leased, Ending> ending = message -> Ending.RETURNS;
+
+    /** How a handler that {@link Ending#SETTLES} settles a message, or null if it leaves that to the worker. */
+    Function<Leased, @Nullable Settlement> ownSettlement = message -> null;
 
     /** The messages that crash the process, at any position of a batch. */
     Predicate<Leased> crashes = message -> false;
@@ -70,6 +98,8 @@ final class SimulatedWorker {
     boolean terminated;
 
     private final SimulatedQueue queue;
+    private final Host host;
+    private final long maxRunNanos;
     private final int batchSize;
     private final Duration drain;
     private final Set<Task<Leased>> running = new HashSet<>();
@@ -81,22 +111,42 @@ final class SimulatedWorker {
     /** The deliveries whose handler has returned, and that the worker has yet to settle, with their batch. */
     private final Map<Leased, List<Leased>> owed = new HashMap<>();
 
-    private final Set<LeaseRequest> open = new HashSet<>();
+    private final Set<LeaseRequest> open = new LinkedHashSet<>();
     private boolean closing;
+
+    /** The deliveries whose handler is overdue or abandoned, so that the worker need not extend them. */
+    private final Set<Leased> forsaken = new HashSet<>();
+
+    /** The deliveries that arrived while a handler for their message was overdue. */
+    private final Set<Leased> duplicates = new HashSet<>();
+
+    /** The deliveries that their handler returned to the queue, and those behind them in their batch and run. */
+    private final Set<Leased> returning = new HashSet<>();
+
+    /** Until then a failed or slow command, or a freeze, may have effects. At other times the worker is healthy. */
+    private long troubledUntil;
+
+    /** Since when the worker has been active without a handler, a message or a request, or null. */
+    private @Nullable Long idleSince;
+
+    private long maxPrefetchBytes = Long.MAX_VALUE;
 
     /** The events that wait for the end of a {@link #freeze}, or null. */
     private @Nullable List<LongConsumer> deferred;
 
     SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill) {
-        this(queue, options, batchSize, fill, new Quarantine());
+        this(queue, options, batchSize, fill, new Host());
     }
 
-    /** @param quarantine shared by the workers of one process */
-    SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill, Quarantine quarantine) {
+    SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill, Host host) {
+        this.host = host;
+        this.maxRunNanos = options.maxRun().toNanos();
+        this.troubledUntil = queue.now();
+        host.workers.add(this);
         this.queue = queue;
         this.batchSize = batchSize;
         this.drain = options.drain();
-        this.machine = new WorkerMachine<>(options, batchSize, fill.toNanos(), quarantine);
+        this.machine = new WorkerMachine<>(options, batchSize, fill.toNanos(), host.quarantine);
         queue.after(0, () -> report(machine::start));
     }
 
@@ -108,6 +158,7 @@ final class SimulatedWorker {
     void freeze(Duration time) {
         List<LongConsumer> events = new ArrayList<>();
         deferred = events;
+        troubleFor(time.toNanos());
         queue.after(time.toNanos(), () -> {
             deferred = null;
             events.forEach(this::report);
@@ -121,6 +172,7 @@ final class SimulatedWorker {
             event.accept(queue.now());
             machine.takeEffects().forEach(this::perform);
             maxUnstarted = Math.max(maxUnstarted, unstarted.size());
+            checkNotIdle();
             if (closing && machine.isQuiescent(task -> false)) {
                 stopWaiting();
             }
@@ -150,8 +202,82 @@ final class SimulatedWorker {
         }
     }
 
+    private void troubleFor(long nanos) {
+        troubledUntil += Math.max(0, queue.now() + nanos + 2 * queue.lease.toNanos() - troubledUntil);
+    }
+
+    private boolean isHealthy() {
+        return !crashed && queue.now() - troubledUntil >= 0;
+    }
+
+    /** A healthy worker lets a lease expire only after {@code maxRun} or the drain timeout, however slow its handlers are. */
+    private void checkMayExpire(Leased message, long leasedAt) {
+        boolean heldTooLong = duplicates.contains(message) && queue.now() - leasedAt >= maxRunNanos;
+        check(!isHealthy() || forsaken.contains(message) || heldTooLong, "a healthy worker's lease expired", message);
+    }
+
+    /** A healthy worker that has nothing to do asks for messages, whatever the other workers of its host do. */
+    private void checkNotIdle() {
+        // Known limitation: after a suspect, a worker leases nothing while another queue's worker is in the quarantine.
+        boolean awaitsQuarantine = !host.quarantine.isFree();
+        if (!isHealthy()
+                || awaitsQuarantine
+                || machine.state() != WorkerMachine.State.ACTIVE
+                || !running.isEmpty()
+                || !open.isEmpty()
+                || machine.occupiedSlots() > 0) {
+            idleSince = null;
+        } else if (idleSince == null) {
+            idleSince = queue.now();
+        } else {
+            check(queue.now() - idleSince < MAX_IDLE_NANOS, "leases nothing at", queue.elapsed());
+        }
+    }
+
+    /** A crash ends the handlers of all queues, so a host runs one last attempt of a suspect at a time. */
+    private void checkQuarantine() {
+        List<Leased> suspects = host.workers.stream()
+                .flatMap(SimulatedWorker::runningLastSuspects)
+                .toList();
+        check(suspects.size() <= 1, "suspects run together", suspects);
+    }
+
+    private Stream<Leased> runningLastSuspects() {
+        return running.stream()
+                .filter(task -> task.invocation.state == Invocation.State.RUNNING)
+                .flatMap(task -> task.invocation.messages.stream()
+                        // After a single expiry, a slow handler keeps others waiting for one lease only.
+                        .filter(each ->
+                                each.expirations() > 1 || queue.now() - task.invocation.startedAt < each.leaseNanos()))
+                .filter(this::isLastSuspect);
+    }
+
+    private boolean isLastSuspect(Leased message) {
+        // Known limitation: a redelivery that has waited for an overdue handler starts without the quarantine.
+        return message.expirations() > 0 && message.isLastAttempt(queue.maxDeliveries) && !duplicates.contains(message);
+    }
+
+    private long bufferedBytes() {
+        return unstarted.stream()
+                .filter(each -> !each.ended && !duplicates.contains(each))
+                .mapToLong(Leased::size)
+                .sum();
+    }
+
+    private @Nullable Failure nextFailure() {
+        Failure failed = failure.get();
+        if (failed != null) {
+            troubleFor(MAX_IDLE_NANOS);
+        }
+        return failed;
+    }
+
     private void travel(Runnable arrival) {
-        queue.after(latency.getAsLong(), arrival);
+        long nanos = latency.getAsLong();
+        if (nanos > queue.lease.toNanos() / 8) {
+            troubleFor(nanos);
+        }
+        queue.after(nanos, arrival);
     }
 
     private void perform(Effect<Leased> effect) {
@@ -175,8 +301,11 @@ final class SimulatedWorker {
             queue.after(wake.delayNanos(), () -> report(machine::tick));
         } else if (effect instanceof Effect.Overdue<Leased> overdue) {
             overdue.invocation().messages.forEach(each -> overdueIds.add(each.id()));
+            forsaken.addAll(overdue.invocation().messages);
+            check(queue.now() - overdue.invocation().startedAt >= maxRunNanos, "overdue early", overdueIds);
         } else if (effect instanceof Effect.Abandon<Leased> abandon) {
             check(abandoned.add(abandon.invocation()), "interrupted twice", abandon.invocation().messages);
+            forsaken.addAll(abandon.invocation().messages);
         } else if (effect instanceof Effect.Drained) {
             check(running.stream().allMatch(task -> abandoned.contains(task.invocation)), "drained early", running);
             drained = true;
@@ -189,17 +318,24 @@ final class SimulatedWorker {
     private void lease(LeaseRequest request) {
         check(machine.state() == WorkerMachine.State.ACTIVE, "leases while", machine.state());
         check(request.max >= 1 && request.max <= DeliveryCommand.MAX_DELIVERIES, "requests", request.max);
+        check(!request.prefetches || bufferedBytes() < maxPrefetchBytes, "prefetches beyond", maxPrefetchBytes);
         leaseRequests++;
         leasesBehindAcks += request.followsAcks ? 1 : 0;
         open.add(request);
         check(open.size() <= 8, "requests in flight", open.size());
         travel(() -> {
-            Failure failed = request.state == LeaseRequest.State.CANCELLED ? Failure.PERMANENT : failure.get();
+            Failure failed = request.state == LeaseRequest.State.CANCELLED ? Failure.PERMANENT : nextFailure();
             if (failed != null || crashed) {
                 travel(() -> leaseFailed(request, failed));
                 return;
             }
-            queue.lease(request, messages -> travel(() -> leased(request, messages)));
+            queue.lease(request, messages -> {
+                long leasedAt = queue.now();
+                for (Leased message : messages) {
+                    message.onExpired = () -> checkMayExpire(message, leasedAt);
+                }
+                travel(() -> leased(request, messages));
+            });
             if (request.waitNanos != Long.MAX_VALUE) {
                 queue.after(request.waitNanos, () -> {
                     if (queue.withdraw(request)) {
@@ -212,9 +348,12 @@ final class SimulatedWorker {
 
     private void leased(LeaseRequest request, List<Leased> messages) {
         open.remove(request);
-        unstarted.addAll(messages);
-        report(now -> machine.leased(
-                request, messages, queue.maxDeliveries, MAX_PREFETCH_BYTES, queue.hasBlockedBacklog(), now));
+        report(now -> {
+            unstarted.addAll(messages);
+            messages.stream().filter(each -> overdueIds.contains(each.id())).forEach(duplicates::add);
+            maxPrefetchBytes = Math.min(MAX_PREFETCH_BYTES, host.prefetchBytes / host.workers.size());
+            machine.leased(request, messages, queue.maxDeliveries, maxPrefetchBytes, queue.hasBlockedBacklog(), now);
+        });
     }
 
     private void leaseFailed(LeaseRequest request, Failure failed) {
@@ -231,7 +370,9 @@ final class SimulatedWorker {
         command.messages.forEach(each -> ids.add(each.id()));
         for (Leased message : command.messages) {
             check(commands.computeIfAbsent(message, none -> command) == command, "settled twice", message);
-            check(kind != Settlement.Kind.RELEASE || !message.started, "released after its start", message);
+            boolean returns = returning.contains(message);
+            check(kind != Settlement.Kind.RELEASE || !message.started || returns, "released after its start", message);
+            check(kind != Settlement.Kind.ACK || !returns, "acked ahead of a returned message", message);
             check(kind != Settlement.Kind.NACK || message.started, "failed without a start", message);
             check(kind != Settlement.Kind.ACK || succeededIds.contains(message.id()), "acked in error", message);
             unstarted.remove(message);
@@ -246,7 +387,7 @@ final class SimulatedWorker {
     private void settle(Command<Leased> command) {
         command.messages.forEach(each -> each.settled = true);
         travel(() -> {
-            Failure failed = failure.get();
+            Failure failed = nextFailure();
             if (failed == null && !crashed) {
                 queue.settle(command.messages, command.settlement.kind());
                 travel(() -> {
@@ -266,7 +407,7 @@ final class SimulatedWorker {
     private void extend(List<Leased> messages, long nanos) {
         long submittedAt = queue.now();
         travel(() -> {
-            boolean succeeded = failure.get() == null && !crashed;
+            boolean succeeded = nextFailure() == null && !crashed;
             List<Boolean> valid = succeeded
                     ? messages.stream().map(each -> queue.extend(each, nanos)).toList()
                     : List.of();
@@ -305,11 +446,17 @@ final class SimulatedWorker {
         check(machine.state() == WorkerMachine.State.ACTIVE, "starts while", machine.state());
         check(running.size() <= machine.concurrency(), "handlers", running.size());
         check(!invocation.messages.isEmpty() && invocation.messages.size() <= batchSize, "batch", invocation.messages);
+        long bytes = invocation.messages.stream().mapToLong(Leased::size).sum();
+        check(invocation.messages.size() == 1 || bytes <= MAX_BATCH_BYTES, "bytes of a batch", bytes);
+        if (invocation.messages.stream().anyMatch(this::isLastSuspect)) {
+            checkQuarantine();
+        }
         for (Leased message : invocation.messages) {
             check(!message.started && !message.settled, "started twice, or after its release", message);
             check(message.isCurrent(), "started after its redelivery", message);
             check(!overdueIds.contains(message.id()), "started beside its overdue handler", message);
             check(message.isNextInGroup(invocation.messages), "started out of order", message);
+            check(message.isNextInRun(invocation.messages), "started ahead of its run", message);
             message.started = true;
             unstarted.remove(message);
             startedIds.add(message.id());
@@ -318,8 +465,7 @@ final class SimulatedWorker {
                 ? Ending.CRASHES_PROCESS
                 : ending.apply(invocation.messages.get(0));
         if (end == Ending.CRASHES_PROCESS) {
-            crashed = true;
-            open.forEach(queue::withdraw);
+            host.crash();
         } else {
             queue.after(handlingNanos.applyAsLong(invocation.messages.get(0)), () -> finish(task, invocation, end));
         }
@@ -330,18 +476,39 @@ final class SimulatedWorker {
         if (invocation.state != Invocation.State.RUNNING) {
             invocation.messages.forEach(each -> overdueIds.remove(each.id()));
         }
-        if (end != Ending.THROWS) {
-            invocation.messages.forEach(each -> succeededIds.add(each.id()));
-            invocation.messages.forEach(Leased::onSucceeded);
-        }
-        List<Leased> unsettled = new ArrayList<>(invocation.messages);
+        List<Leased> unsettled = new ArrayList<>();
         List<Command<Leased>> submitted = new ArrayList<>();
-        if (end == Ending.ACKS) {
-            submitted.add(new Command<>(List.of(unsettled.remove(0)), Settlement.ack()));
-            settle(submitted.get(0));
+        List<Leased> returned = new ArrayList<>();
+        for (Leased message : invocation.messages) {
+            Settlement own = null;
+            if (returned.stream().anyMatch(message::follows)) {
+                returning.add(message);
+            } else if (end == Ending.SETTLES) {
+                own = ownSettlement.apply(message);
+            } else if (end == Ending.ACKS && submitted.isEmpty()) {
+                own = Settlement.ack();
+            }
+            if (own == null) {
+                unsettled.add(message);
+            } else {
+                var command = new Command<>(List.of(message), own);
+                submitted.add(command);
+                settle(command);
+                message.returned = own.kind() == Settlement.Kind.NACK || own.kind() == Settlement.Kind.RELEASE;
+            }
+            if (message.returned) {
+                returned.add(message);
+                returning.add(message);
+            } else if (end != Ending.THROWS && !returning.contains(message)) {
+                succeededIds.add(message.id());
+                message.onSucceeded();
+            }
         }
         if (!abandoned.contains(invocation)) {
-            unsettled.forEach(each -> owed.put(each, unsettled));
+            unsettled.stream()
+                    .collect(Collectors.partitioningBy(returning::contains))
+                    .values()
+                    .forEach(together -> together.forEach(each -> owed.put(each, together)));
         }
         var outcome = new WorkerMachine.Outcome<>(
                 end == Ending.THROWS ? Settlement.nack("failed") : Settlement.ack(),

@@ -3,17 +3,21 @@ package io.raftqueue.internal.node.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.worker.SimulatedWorker.Ending;
 import io.raftqueue.internal.node.worker.SimulatedWorker.Executing;
+import io.raftqueue.internal.node.worker.SimulatedWorker.Host;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates two workers on one thread, with random delays, failures and calls, so that events occur in any order.
+ * Simulates two processes with a worker for each of up to two queues. One of them closes or crashes. All run on one thread,
+ * with random delays, failures and calls, so that events occur in any order.
  * {@link SimulatedWorker} checks each effect. A failure reports its seed; reproduce it with
  * {@code -Dworker.seed=7 -Dworker.seeds=1}.
  */
@@ -36,81 +40,122 @@ class WorkerModelTest {
 
     private static final class Scenario {
         private final Random random;
-        private final SimulatedQueue queue = new SimulatedQueue();
+        private final SimulatedQueue first = new SimulatedQueue();
+        private final List<SimulatedQueue> queues = new ArrayList<>(List.of(first));
+        private final int[] sent = new int[2];
         private boolean faulty = true;
-        private int sent;
 
         Scenario(int seed) {
             random = new Random(new Random(seed).nextLong());
         }
 
         void play() {
-            queue.lease = Duration.ofSeconds(oneOf(1, 4, 30));
-            queue.maxDeliveries = oneOf(0, 0, 2, 20);
-            queue.pipelined = random.nextBoolean();
-            queue.groups = oneOf(0, 0, 1, 5);
-            SimulatedWorker closed = newWorker();
-            SimulatedWorker survivor = newWorker();
-            int closeAt = random.nextInt(40);
+            if (random.nextBoolean()) {
+                queues.add(new SimulatedQueue(first));
+            }
+            // A crash then leaves last attempts in all queues at once, which compete for the quarantine.
+            boolean suspects = random.nextInt(6) == 0;
+            for (SimulatedQueue queue : queues) {
+                queue.lease = Duration.ofSeconds(suspects ? 1 : oneOf(1, 1, 4, 30));
+                queue.maxDeliveries = suspects ? 2 : oneOf(0, 0, 2, 3, 20);
+                queue.pipelined = random.nextBoolean();
+                queue.groups = oneOf(0, 0, 1, 5);
+            }
+            Host leaving = newHost();
+            Host survivor = newHost();
+            boolean crashes = suspects || random.nextInt(8) == 0;
+            int leaveAt = random.nextInt(40);
             for (int step = 0; step < 40; step++) {
-                act(random.nextBoolean() ? closed : survivor);
-                if (step == closeAt) {
-                    closed.close();
+                act(random.nextBoolean() ? leaving : survivor, random.nextInt(queues.size()));
+                if (step == leaveAt && crashes) {
+                    leaving.crash();
+                } else if (step == leaveAt) {
+                    leaving.workers.forEach(SimulatedWorker::close);
                 }
-                queue.runFor(Duration.ofNanos(delay(oneOf(1, 30, 1_000) * MILLISECOND)));
+                first.runFor(Duration.ofNanos(delay(oneOf(1, 30, 1_000) * MILLISECOND)));
             }
             faulty = false;
-            survivor.report(survivor.machine::resume);
-            queue.runUntilIdle(); // an idle worker sets no timer
+            survivor.workers.forEach(worker -> worker.report(worker.machine::resume));
+            first.runUntilIdle(); // an idle worker sets no timer
 
-            assertThat(queue.acked + queue.dead.size()).as("completed messages").isEqualTo(sent);
-            assertThat(survivor.machine.occupiedSlots()).as("occupied slots").isZero();
-            assertThat(queue.waitingRequests()).as("waiting requests").isPositive();
-            survivor.close();
-            queue.runUntilIdle();
-            for (SimulatedWorker worker : List.of(closed, survivor)) {
-                assertThat(worker.terminated).as("terminated").isTrue();
-                worker.checkNothingIsHeld();
+            for (int i = 0; i < queues.size(); i++) {
+                SimulatedQueue queue = queues.get(i);
+                assertThat(queue.acked + queue.dead.size())
+                        .as("completed messages")
+                        .isEqualTo(sent[i]);
+                assertThat(survivor.workers.get(i).machine.occupiedSlots())
+                        .as("occupied slots")
+                        .isZero();
+                assertThat(queue.waitingRequests()).as("waiting requests").isPositive();
             }
-            assertThat(queue.waitingRequests()).as("requests after closing").isZero();
+            survivor.workers.forEach(SimulatedWorker::close);
+            first.runUntilIdle();
+            for (Host host : crashes ? List.of(survivor) : List.of(leaving, survivor)) {
+                assertThat(host.quarantine.isFree())
+                        .as("the quarantine is free")
+                        .isTrue();
+                for (SimulatedWorker worker : host.workers) {
+                    assertThat(worker.terminated).as("terminated").isTrue();
+                    worker.checkNothingIsHeld();
+                }
+            }
+            assertThat(queues).as("requests after closing").allMatch(queue -> queue.waitingRequests() == 0);
         }
 
-        private void act(SimulatedWorker worker) {
+        private void act(Host host, int queue) {
+            SimulatedWorker worker = host.workers.get(queue);
             switch (random.nextInt(12)) {
                 case 0 -> worker.report(worker.machine::pause);
                 case 1, 2, 3 -> worker.report(worker.machine::resume);
                 case 4 -> worker.report(now -> worker.machine.resize(oneOf(1, 2, 8, 20), now));
                 case 5 -> worker.report(worker.machine::tick);
                 default -> {
-                    int count = oneOf(1, 1, 5, 40, 200);
-                    sent += count;
-                    queue.send(count, oneOf(100, 100, 100, 1 << 20));
+                    for (int parts = oneOf(1, 1, 3); parts > 0; parts--) {
+                        int count = oneOf(1, 1, 1, 5, 5, 40, 100);
+                        sent[queue] += count;
+                        queues.get(queue).send(count, oneOf(0, 100, 100, 100, 20_000, 1 << 20));
+                    }
                 }
             }
         }
 
-        private SimulatedWorker newWorker() {
+        private Host newHost() {
+            var host = new Host();
+            host.prefetchBytes = oneOf(100_000L, 4L << 20, Long.MAX_VALUE);
+            // A host whose commands never fail is healthy throughout, whatever its handlers and threads do.
+            int networkRarity = oneOf(10, 100, 10_000, Integer.MAX_VALUE);
+            queues.forEach(queue -> addWorker(host, queue, networkRarity));
+            return host;
+        }
+
+        private void addWorker(Host host, SimulatedQueue queue, int networkRarity) {
             WorkerOptions options = WorkerOptions.of(oneOf(1, 2, 8, 20))
-                    .prefetch(oneOf(WorkerOptions.AUTO_PREFETCH, WorkerOptions.AUTO_PREFETCH, 0, 15))
+                    .prefetch(oneOf(WorkerOptions.AUTO_PREFETCH, WorkerOptions.AUTO_PREFETCH, 0, 15, 60))
                     .maxRun(Duration.ofSeconds(oneOf(2, 60)))
                     .drain(Duration.ofMillis(oneOf(0, 100, 20_000)));
             var worker = new SimulatedWorker(
                     queue,
                     random.nextBoolean() ? options : options.executor(Runnable::run),
-                    oneOf(1, 1, 10),
-                    Duration.ofMillis(oneOf(0, 50)));
+                    oneOf(1, 1, 3, 10),
+                    Duration.ofMillis(oneOf(0, 50)),
+                    host);
             long latency = oneOf(1, 20) * MILLISECOND;
             long handling = oneOf(1, 100, 5_000) * MILLISECOND / 50;
             int rarity = oneOf(10, 100, 10_000);
-            worker.latency = () -> delay(isFault(rarity) ? 3_000 * MILLISECOND : latency);
+            int settlingRarity = oneOf(3, 20, 1_000);
+            worker.latency = () -> delay(isFault(networkRarity) ? 3_000 * MILLISECOND : latency);
+            worker.failure = () -> isFault(networkRarity) ? oneOf(Failure.TRANSIENT, Failure.NOT_ALLOWED) : null;
             worker.threadDelay = () -> delay(isFault(rarity) ? 3_000 * MILLISECOND : MILLISECOND);
             worker.handlingNanos = message -> delay(isFault(rarity) ? 12_000 * MILLISECOND : handling);
-            worker.failure = () -> isFault(rarity) ? oneOf(Failure.TRANSIENT, Failure.NOT_ALLOWED) : null;
             worker.executing = () -> isFault(rarity) ? oneOf(Executing.REJECTS, Executing.DISCARDS) : Executing.RUNS;
             worker.ending = message -> isFault(rarity)
                     ? Ending.THROWS
-                    : oneOf(Ending.RETURNS, Ending.RETURNS, Ending.RETURNS, Ending.SENDS, Ending.ACKS);
-            return worker;
+                    : isFault(settlingRarity)
+                            ? Ending.SETTLES
+                            : oneOf(Ending.RETURNS, Ending.RETURNS, Ending.RETURNS, Ending.SENDS, Ending.ACKS);
+            worker.ownSettlement = message -> isFault(3)
+                    ? oneOf(Settlement.nack("later"), Settlement.release(), Settlement.reject("no"), Settlement.ack())
+                    : null;
         }
 
         private boolean isFault(int rarity) {
