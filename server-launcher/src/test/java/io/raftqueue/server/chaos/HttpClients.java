@@ -74,6 +74,7 @@ public final class HttpClients {
                 clients.run("sends with keys " + i, leased.sender(i));
                 clients.run("worker " + i, leased.worker(i));
             }
+            clients.run("redrives", new RedrivenQueue(nodes, history)::runRound);
             clients.awaitStop(leased::finish);
         }
     }

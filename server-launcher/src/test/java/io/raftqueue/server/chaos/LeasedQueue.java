@@ -1,19 +1,17 @@
 package io.raftqueue.server.chaos;
 
+import static io.raftqueue.server.chaos.RetryingClient.isRetryable;
+import static io.raftqueue.server.chaos.RetryingClient.json;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.server.chaos.DeliveryChecker.Delivery;
 import io.raftqueue.server.chaos.DeliveryChecker.Settlement;
-import io.raftqueue.server.chaos.HttpConnection.NotConnectedException;
 import io.raftqueue.server.chaos.HttpConnection.Response;
-import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A queue whose messages are sent with idempotency keys and leased by workers that acknowledge, release, fail or
@@ -25,17 +23,12 @@ final class LeasedQueue {
     private static final int MAX_DELIVERIES = 5;
     private static final int LEASE_SECONDS = 2;
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(LEASE_SECONDS);
-    private static final int TIMEOUT_MILLIS = 15_000;
     private static final long PAUSE_MILLIS = 100;
     /** One in this many messages always fails. */
     private static final int POISON = 40;
 
     /** Senders pause above this depth; otherwise the slow workers would never catch up. */
     private static final int MAX_DEPTH = 200;
-
-    private static final String NOT_APPLIED = "\"urn:raftqueue:not-applied:";
-    private static final Response NOT_CONNECTED = new Response(503, NOT_APPLIED);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final DeliveryChecker checker = new DeliveryChecker(MAX_DELIVERIES);
     private final AtomicLong values = new AtomicLong();
@@ -48,53 +41,8 @@ final class LeasedQueue {
         this.history = history;
     }
 
-    /** One thread's connections. */
-    private final class Client {
-        private final List<HttpConnection> connections =
-                nodes.stream().map(HttpConnection::new).toList();
-        private final Random random;
-        /** Whether the last request was retried after it may already have been applied. */
-        private boolean retried;
-
-        Client(long seed) {
-            random = new Random(seed);
-        }
-
-        /** Sends the request once; returns null if the outcome is unknown. */
-        private @Nullable Response tryRequest(String method, String path, String body) {
-            try {
-                Response response = connections
-                        .get(random.nextInt(connections.size()))
-                        .exchange(method, path, body, TIMEOUT_MILLIS);
-                return response.status() < 500 || isRetryable(response) ? response : null;
-            } catch (NotConnectedException e) {
-                return NOT_CONNECTED;
-            } catch (IOException e) {
-                return null;
-            }
-        }
-
-        /** Retries the request until it definitely succeeds or fails permanently. */
-        private Response requestWithRetry(String method, String path, String body) {
-            retried = false;
-            Response response = tryRequest(method, path, body);
-            while (response == null || isRetryable(response)) {
-                retried |= response == null;
-                Clients.pause(PAUSE_MILLIS);
-                response = tryRequest(method, path, body);
-            }
-            return response;
-        }
-    }
-
-    /** Whether the request was not applied and can be retried. */
-    private static boolean isRetryable(Response response) {
-        return (response.status() >= 500 || response.status() == 429)
-                && response.body().contains(NOT_APPLIED);
-    }
-
     void create() {
-        new Client(0)
+        new RetryingClient(nodes, 0)
                 .requestWithRetry(
                         "PUT",
                         PATH,
@@ -104,7 +52,7 @@ final class LeasedQueue {
 
     /** Returns a sender that assigns half of its messages to one of its groups. */
     Clients.Step sender(int number) {
-        var client = new Client(number);
+        var client = new RetryingClient(nodes, number);
         return () -> {
             if (depth > MAX_DEPTH || client.random.nextInt(20) == 0) {
                 Response queue = client.tryRequest("GET", PATH, "");
@@ -132,14 +80,14 @@ final class LeasedQueue {
     }
 
     Clients.Step worker(int number) {
-        var client = new Client(100 + number);
+        var client = new RetryingClient(nodes, 100 + number);
         return () -> lease(client, false);
     }
 
     /**
      * @param alwaysAck whether to acknowledge every message that is not poison
      */
-    private void lease(Client client, boolean alwaysAck) {
+    private void lease(RetryingClient client, boolean alwaysAck) {
         checker.onLeaseStart();
         long requestedAt = System.nanoTime();
         Response response =
@@ -167,7 +115,7 @@ final class LeasedQueue {
         leased.forEach((delivery, message) -> work(client, delivery, message, alwaysAck));
     }
 
-    private void work(Client client, Delivery delivery, JsonNode message, boolean alwaysAck) {
+    private void work(RetryingClient client, Delivery delivery, JsonNode message, boolean alwaysAck) {
         String receipt = message.path("receipt").asText();
         if (message.path("payload").asLong() % POISON == 0) {
             settle(client, delivery, receipt, Settlement.NACK, "/nack?error=poison");
@@ -193,7 +141,7 @@ final class LeasedQueue {
         } // otherwise the message is abandoned, and redelivered when its lease expires
     }
 
-    private void settle(Client client, Delivery delivery, String receipt, Settlement end, String action) {
+    private void settle(RetryingClient client, Delivery delivery, String receipt, Settlement end, String action) {
         String path = PATH + "/deliveries/" + receipt + action;
         checker.onSettleStart(delivery, end);
         Response response = client.requestWithRetry("POST", path, "");
@@ -212,7 +160,7 @@ final class LeasedQueue {
      * stopped.
      */
     void finish() {
-        var client = new Client(1);
+        var client = new RetryingClient(nodes, 1);
         JsonNode queue = json(client.requestWithRetry("GET", PATH, ""));
         while (queue.path("depth").asLong()
                         + queue.path("leased").asLong()
@@ -238,16 +186,8 @@ final class LeasedQueue {
         history.stat("messages dead-lettered", dead.size());
     }
 
-    private static JsonNode dead(Client client) {
+    private static JsonNode dead(RetryingClient client) {
         return json(client.requestWithRetry("GET", PATH + "/messages?state=dead&limit=100", ""))
                 .path("messages");
-    }
-
-    private static JsonNode json(Response response) {
-        try {
-            return JSON.readTree(response.body());
-        } catch (IOException e) {
-            throw new IllegalStateException("not JSON: " + response, e);
-        }
     }
 }
