@@ -8,6 +8,7 @@ import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.packed.Summary;
 import io.raftqueue.internal.queue.Recipients.Recipient;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,7 @@ final class MessageTable {
     private long errors;
     private long errorBytes;
     private int undelivered;
+    private long reads;
 
     MessageTable(long queueUid) {
         this.queueUid = queueUid;
@@ -145,6 +147,11 @@ final class MessageTable {
     /** Returns the number of messages that were never leased. */
     int undelivered() {
         return undelivered;
+    }
+
+    /** See {@link QueueState#trackedReads}. */
+    long reads() {
+        return reads;
     }
 
     /** Returns the payload bytes. */
@@ -187,7 +194,7 @@ final class MessageTable {
     /** Visits the messages from this id on, until the visitor returns false. It must not change the table. */
     void visit(long fromId, Predicate<TrackedMessage> visitor) {
         Row row = rows.ceiling(fromId);
-        while (row != null && visitor.test(decode(row, recipients.byNumber()))) {
+        while (row != null && visitor.test(Objects.requireNonNull(decode(row)))) {
             row = row.next();
         }
     }
@@ -283,6 +290,7 @@ final class MessageTable {
     }
 
     private @Nullable TrackedMessage decode(@Nullable Row row) {
+        reads++;
         return row == null ? null : decode(row, recipients.byNumber());
     }
 

@@ -388,6 +388,14 @@ public final class QueueState {
         return copiedBytes;
     }
 
+    /**
+     * Returns how often the current queues have looked up a tracked message since their last purge. It measures the work of
+     * an entry without a clock, and is not replicated.
+     */
+    long trackedReads() {
+        return queues.all().stream().mapToLong(queue -> queue.tracked.reads()).sum();
+    }
+
     /** Serializes the whole state into one array. For a large state, stream {@link #freeze} instead. */
     public byte[] snapshot() {
         return freeze().toByteArray();

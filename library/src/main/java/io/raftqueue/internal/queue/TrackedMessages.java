@@ -133,6 +133,11 @@ final class TrackedMessages {
                 .iterator();
     }
 
+    /** See {@link QueueState#trackedReads}. */
+    long reads() {
+        return live.reads() + dead.reads();
+    }
+
     /** See {@link MessageTable#forEachSecondaryBodyBelow}. */
     void forEachSecondaryBodyBelow(long end, MessageTable.BodyVisitor visitor) {
         live.forEachSecondaryBodyBelow(end, visitor);

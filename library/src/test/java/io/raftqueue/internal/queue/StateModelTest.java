@@ -189,6 +189,7 @@ class StateModelTest {
         private final ReferenceModel model;
         private final IntFunction<Rules> rules;
         private final QueueState state;
+        private final StateInvariants invariants;
         private QueueState restored;
         private final long[] epochs = {1, 1, 1};
         private final long[] requests = {1, 1, 1};
@@ -230,6 +231,9 @@ class StateModelTest {
         Run(long seed, InjectedBug bug, IntFunction<Rules> rules) {
             this.rules = rules;
             state = new QueueState(MAX_QUEUES, rules);
+            invariants = new StateInvariants(state, violation -> {
+                throw new AssertionError(violation);
+            });
             restored = new QueueState(MAX_QUEUES, rules);
             model = new ReferenceModel(
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
@@ -342,7 +346,7 @@ class StateModelTest {
             encoded = bytes;
             List<String> calls = new ArrayList<>();
             List<String> twinCalls = new ArrayList<>();
-            Outcome outcome = state.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
+            Outcome outcome = invariants.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
             Outcome twin =
                     restored.apply(index, time(), CommandCodec.decode(bytes), recording(twinCalls, Changes.NONE));
             assertThat(twin).isEqualTo(outcome);

@@ -5,8 +5,10 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.StateInvariants;
 import io.raftqueue.internal.replica.call.ClientSession;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -58,8 +60,16 @@ final class CommittedHistory {
 
     ApplyListener listener = (index, time, batch, results) -> {};
 
+    /** Checks each entry, or null. It keeps every body, which a schedule under load cannot afford. */
+    StateInvariants invariants;
+
     CommittedHistory(SimulatedNodes nodes) {
         this.nodes = nodes;
+    }
+
+    /** Call it before the first entry is committed. */
+    void checkInvariants() {
+        invariants = new StateInvariants(state, nodes::reportViolation);
     }
 
     /** Stops all further comparisons. */
@@ -113,7 +123,9 @@ final class CommittedHistory {
             listener.noLeaderFor(state.wallClockOffset() - before);
         } else {
             CommandBatch batch = CommandCodec.decode(e.payload());
-            Outcome outcome = state.apply(e.index(), e.time(), batch, io.raftqueue.internal.queue.Changes.NONE);
+            Outcome outcome = invariants == null
+                    ? state.apply(e.index(), e.time(), batch, Changes.NONE)
+                    : invariants.apply(e.index(), e.time(), batch, Changes.NONE);
             if (outcome instanceof Outcome.Applied applied) {
                 listener.applied(e.index(), state.time(), batch, applied.results());
                 for (int i = 0; i < batch.commands().size(); i++) {

@@ -43,6 +43,12 @@ final class NodeSchedule {
     /** The steps to skip: see {@link NodeShrinker}. */
     final BitSet skippedSteps = new BitSet();
 
+    /**
+     * After one in this many steps, time passes and all messages arrive; 0 for never. Work that takes many round trips then
+     * happens among the faults, and not only after them.
+     */
+    int settlesOneIn;
+
     private final long seed;
     private final int voters;
     private final NodeRandom random;
@@ -55,6 +61,7 @@ final class NodeSchedule {
         this.seed = seed;
         this.voters = voters;
         this.nodes = new SimulatedNodes(seed);
+        nodes.committed.checkInvariants();
         this.random = nodes.random;
         this.delivery = new NodeDelivery(nodes, random);
         nodes.network.oneWayNanos = random.nextInt(HIGH_LATENCY_ONE_IN) == 0
@@ -75,6 +82,10 @@ final class NodeSchedule {
                 if (!skippedSteps.get(i)) {
                     steps++;
                     step(i);
+                    if (settlesOneIn > 0 && random.nextInt(settlesOneIn) == 0) {
+                        nodes.advance(100);
+                        delivery.deliverAll();
+                    }
                     nodes.processResults();
                 }
             }

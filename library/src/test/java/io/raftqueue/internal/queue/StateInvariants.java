@@ -1,0 +1,342 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.RedriveStep;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewrite;
+import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.text.MessageSizes;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies entries to a state, and checks what holds for any commands: no fetch exceeds its bytes, groups are leased in
+ * order, the work of an entry is in proportion to what it names and changes, and the leader's own commands are small and
+ * copy bodies faithfully. {@link RedriveInvariants} adds those of redrives. It keeps every body, so that the sizes are the
+ * real ones and not those that the state records.
+ */
+public final class StateInvariants {
+    /** How often an entry may read a tracked message for each command, and each message that it names or changes. */
+    private static final int READS_PER_MESSAGE = 12;
+
+    private static final int MAX_OWN_MESSAGES = 1_000;
+    private static final long MAX_OWN_BYTES = 1 << 20;
+    private static final long MAX_REDRIVE_BYTES = 256 << 10;
+
+    /** Room for the headers that a move adds to a dead letter. */
+    private static final int HISTORY_BYTES = 200;
+
+    private record Location(long bodyQueue, long body) {}
+
+    private record MessageId(long queueUid, long id) {}
+
+    private record Fetched(MessageId message, Location location, long runEnd) {}
+
+    private final QueueState state;
+    private final Consumer<String> onViolation;
+    private final RedriveInvariants redrives;
+    private final Map<Location, MessageBody> bodies = new HashMap<>();
+
+    /** The payload bytes that the log must still keep, by body queue. */
+    private final Map<Long, Long> retained = new HashMap<>();
+
+    /** The end of the run of each message's latest lease, or 0. */
+    private final Map<MessageId, Long> runEnds = new HashMap<>();
+
+    public StateInvariants(QueueState state, Consumer<String> onViolation) {
+        this.state = state;
+        this.onViolation = onViolation;
+        this.redrives = new RedriveInvariants(state, this, onViolation);
+    }
+
+    /** Returns the body that is or was at this location. */
+    public @Nullable MessageBody body(long bodyQueue, long body) {
+        return bodies.get(new Location(bodyQueue, body));
+    }
+
+    /** Returns the payload bytes in a body queue from its oldest live body on, which the log cannot free. */
+    public long retainedBytes(long bodyQueue) {
+        return retained.getOrDefault(bodyQueue, 0L);
+    }
+
+    /** Returns the number of redrives that completed after they had selected dead letters. */
+    public int completedRedrives() {
+        return redrives.completed;
+    }
+
+    /** Like {@link QueueState#apply}. */
+    public Outcome apply(long index, long time, CommandBatch batch, Changes changes) {
+        List<Command> commands = batch.commands().stream().map(Command::unwrap).toList();
+        List<ReplicatedQueueStats> before = state.allStats();
+        redrives.before(commands);
+        var recorder = new Recorder(commands, changes);
+        long reads = -state.trackedReads();
+        Outcome outcome = state.apply(index, time, batch, recorder);
+        reads += state.trackedReads();
+        if (outcome instanceof Outcome.Applied applied) {
+            long allowedReads = READS_PER_MESSAGE * (1 + changedMessages(before));
+            for (int i = 0; i < commands.size(); i++) {
+                Command command = commands.get(i);
+                List<Fetched> fetched = fetched(applied.results().get(i));
+                allowedReads += READS_PER_MESSAGE * (1 + namedMessages(command) + fetched.size());
+                allowedReads += scannedForRuns(command, fetched);
+                checkOwnCommand(command);
+                if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
+                    checkFetchBytes(command, fetched);
+                    checkGroupOrder(command, fetched, commands);
+                }
+                for (Fetched each : fetched) {
+                    runEnds.put(each.message(), each.runEnd());
+                    redrives.onFetched(command.queue(), each.message().id());
+                }
+            }
+            require(
+                    reads <= allowedReads,
+                    "work: entry " + index + " read " + reads + " messages, not " + allowedReads);
+            redrives.after(commands, applied.results(), recorder.moved);
+        }
+        return outcome;
+    }
+
+    private void require(boolean invariant, String violation) {
+        if (!invariant) {
+            onViolation.accept(violation);
+        }
+    }
+
+    private static List<Fetched> fetched(Result result) {
+        List<Fetched> all = new ArrayList<>();
+        for (Result part : result.parts()) {
+            if (part instanceof Result.Leased run) {
+                for (int i = 0; i < run.count(); i++) {
+                    var location = new Location(run.bodyQueue(), run.firstBody() + i);
+                    all.add(new Fetched(new MessageId(run.queueUid(), run.firstId() + i), location, run.runEnd()));
+                }
+            } else if (part instanceof Result.Taken run) {
+                for (int i = 0; i < run.count(); i++) {
+                    var location = new Location(run.bodyQueue(), run.firstBody() + i);
+                    all.add(new Fetched(new MessageId(run.queueUid(), run.firstId() + i), location, 0));
+                }
+            }
+        }
+        return all;
+    }
+
+    /** Only a single message may exceed the limit. */
+    private void checkFetchBytes(Command command, List<Fetched> fetched) {
+        long maxBytes = command instanceof DeliveryCommand.Lease lease
+                ? lease.maxBytes()
+                : command instanceof Command.Take take ? take.maxBytes() : 0;
+        if (maxBytes > 0 && fetched.size() > 1) {
+            long bytes = fetched.stream()
+                    .filter(each -> !hasEstimatedSize(each))
+                    .mapToLong(each -> bodies.get(each.location()).size())
+                    .sum();
+            require(bytes <= maxBytes, "fetch: " + bytes + " bytes for " + command);
+        }
+    }
+
+    /**
+     * Known limitation: a message without a group gets the average size of its bucket at its first lease, and later fetches
+     * count that.
+     */
+    private boolean hasEstimatedSize(Fetched fetched) {
+        return runEnds.containsKey(fetched.message())
+                && bodies.get(fetched.location()).group() == null;
+    }
+
+    /** A lease has the first messages of each of its groups, in order. Other commands may change them within the entry. */
+    private void checkGroupOrder(Command command, List<Fetched> fetched, List<Command> entry) {
+        Map<String, List<Long>> leased = new TreeMap<>();
+        for (Fetched each : fetched) {
+            String group = bodies.get(each.location()).group();
+            if (group != null) {
+                leased.computeIfAbsent(group, none -> new ArrayList<>())
+                        .add(each.message().id());
+            }
+        }
+        if (leased.isEmpty() || !entry.stream().allMatch(StateInvariants::holdsMessages)) {
+            return;
+        }
+        Map<String, List<Long>> waiting = new HashMap<>();
+        for (StoredMessage message :
+                state.messages(command.queue(), EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)) {
+            if (!message.state().isDead()) {
+                waiting.computeIfAbsent(
+                                body(message.bodyQueue(), message.body()).group(), none -> new ArrayList<>())
+                        .add(message.id());
+            }
+        }
+        leased.forEach((group, ids) -> require(
+                waiting.get(group).subList(0, ids.size()).equals(ids),
+                "group order: " + ids + " of group " + group + " were leased from " + waiting.get(group)));
+    }
+
+    private static boolean holdsMessages(Command command) {
+        return command instanceof SendingCommand.SendEach
+                || (command instanceof DeliveryCommand.Lease lease
+                        && lease.leaseMillis() != DeliveryCommand.Lease.INSTANT);
+    }
+
+    /** Returns a lower bound on the number of messages that the entry has moved from one state to another. */
+    private long changedMessages(List<ReplicatedQueueStats> before) {
+        long changed = 0;
+        for (ReplicatedQueueStats old : before) {
+            ReplicatedQueueStats now = state.stats(old.name());
+            changed += now == null
+                    ? old.totalMessages()
+                    : LongStream.of(
+                                    now.depth() - old.depth(),
+                                    now.deliveries().leased() - old.deliveries().leased(),
+                                    now.deliveries().delayed()
+                                            - old.deliveries().delayed(),
+                                    now.deliveries().dead() - old.deliveries().dead())
+                            .map(Math::abs)
+                            .max()
+                            .orElseThrow();
+        }
+        return changed;
+    }
+
+    private static long namedMessages(Command command) {
+        if (command instanceof DeliveryCommand.SettleCommand settle) {
+            return (long) settle.deliveries().size() + command.bodies();
+        }
+        return command instanceof RedriveStep step ? step.selected().size() : command.bodies();
+    }
+
+    /**
+     * Known limitation: to find the rest of a run that is returned or redelivered, the state reads all open deliveries up to
+     * its end, also those of other runs. That is quadratic if groups are interleaved.
+     */
+    private long scannedForRuns(Command command, List<Fetched> fetched) {
+        Stream<MessageId> returned = command instanceof DeliveryCommand.Nack nack
+                ? nack.deliveries().stream().map(each -> new MessageId(nack.queueUid(), each.id()))
+                : fetched.stream().map(Fetched::message);
+        return returned
+                .filter(message -> runEnds.getOrDefault(message, 0L) > message.id())
+                .collect(Collectors.toMap(runEnds::get, message -> runEnds.get(message) - message.id(), Math::max))
+                .values()
+                .stream()
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
+    /** The cleaner, the mover of dead letters and redrives share the log with senders, so each command is small. */
+    private void checkOwnCommand(Command command) {
+        List<Rewritten> copies = copies(command);
+        long bytes = 0;
+        for (Rewritten copy : copies) {
+            MessageBody original = body(copy.bodyQueue(), copy.body());
+            require(bytes < MAX_OWN_BYTES, "size: " + command.tag() + " continues after " + bytes + " bytes");
+            require(
+                    original != null
+                            && (command instanceof Rewrite
+                                    ? original.equals(copy.content())
+                                    : Redrive.withoutHistory(original).equals(Redrive.withoutHistory(copy.content()))),
+                    "body: " + command.tag() + " changes message " + copy.id());
+            bytes += size(copy.content()) - (command instanceof MoveDeadLetters ? HISTORY_BYTES : 0);
+        }
+        require(copies.size() <= MAX_OWN_MESSAGES, "size: " + command.tag() + " has " + copies.size() + " bodies");
+        if (command instanceof RedriveStep step) {
+            require(step.examined() <= MAX_OWN_MESSAGES, "size: a redrive examines " + step.examined() + " at once");
+            require(copies.size() == 1 || bytes <= MAX_REDRIVE_BYTES, "size: a redrive moves " + bytes + " bytes");
+        }
+    }
+
+    static long size(MessageBody body) {
+        return body.size() + MessageSizes.headerBytes(body.contentType(), body.headers());
+    }
+
+    private static List<Rewritten> copies(Command command) {
+        if (command instanceof Rewrite rewrite) {
+            return rewrite.rewritten();
+        } else if (command instanceof MoveDeadLetters move) {
+            return move.moved();
+        }
+        return command instanceof RedriveStep step ? step.moved() : List.of();
+    }
+
+    /** A message that a command of the leader has stored again. */
+    record Moved(Command command, long id) {}
+
+    /** Follows the bodies of one entry, and forwards the changes. */
+    private final class Recorder implements Changes {
+        private record Slot(Command command, int number) {}
+
+        final List<Moved> moved = new ArrayList<>();
+        private final List<Slot> slots;
+        private final Changes next;
+
+        Recorder(List<Command> commands, Changes next) {
+            this.slots = commands.stream()
+                    .flatMap(command -> IntStream.range(0, command.bodies()).mapToObj(i -> new Slot(command, i)))
+                    .toList();
+            this.next = next;
+        }
+
+        @Override
+        public void stored(long bodyQueue, long firstBody, int count, long index, int firstSlot) {
+            for (int i = 0; i < count; i++) {
+                Slot slot = slots.get(firstSlot + i);
+                MessageBody body = slot.command().body(slot.number());
+                bodies.put(new Location(bodyQueue, firstBody + i), body);
+                retained.merge(bodyQueue, (long) body.size(), Long::sum);
+                List<Rewritten> copies = copies(slot.command());
+                if (!copies.isEmpty()) {
+                    moved.add(
+                            new Moved(slot.command(), copies.get(slot.number()).id()));
+                }
+            }
+            next.stored(bodyQueue, firstBody, count, index, firstSlot);
+        }
+
+        @Override
+        public void removed(long bodyQueue, long firstBody, long count) {
+            for (long body = firstBody; body < firstBody + count; body++) {
+                retained.merge(bodyQueue, (long) -body(bodyQueue, body).size(), Long::sum);
+            }
+            next.removed(bodyQueue, firstBody, count);
+        }
+
+        @Override
+        public void queueDropped(long queueUid, String queue) {
+            next.queueDropped(queueUid, queue);
+        }
+
+        @Override
+        public void bodiesDropped(long bodyQueue) {
+            next.bodiesDropped(bodyQueue);
+        }
+
+        @Override
+        public void secret(long secret) {
+            next.secret(secret);
+        }
+
+        @Override
+        public void stats(ReplicatedQueueStats stats) {
+            next.stats(stats);
+        }
+    }
+}

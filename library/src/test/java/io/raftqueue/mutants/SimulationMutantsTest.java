@@ -1,0 +1,110 @@
+package io.raftqueue.mutants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.mutants.MutatedLibrary.Change;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
+
+/**
+ * Plants defects in workers, runs, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with its
+ * default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
+ */
+@Tag("campaign")
+class SimulationMutantsTest {
+    private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
+    private static final String NODES = "replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
+
+    enum Mutant {
+        LAST_MESSAGE_OF_A_BATCH_IS_NEVER_RETURNED(
+                WORKERS,
+                "node/worker/Invocation",
+                "if (messages.get(i).isReturned()) {",
+                "if (messages.get(i).isReturned() && (i == 0 || i < messages.size() - 1)) {"),
+        WAITING_MESSAGES_OF_A_RUN_ARE_NOT_EXTENDED(
+                WORKERS,
+                "node/worker/WorkerMachine",
+                "buffer.forEach(invocation -> held.addAll(invocation.messages));",
+                "buffer.forEach(each -> each.messages.stream().filter(one -> one.runEnd() == 0).forEach(held::add));"),
+        REDRIVE_SKIPS_A_MESSAGE_AT_ITS_READ_LIMIT(
+                NODES,
+                "queue/RedrivePage",
+                "messages.get(examined).id() : endId",
+                "messages.get(examined).id() + (readBytes < MAX_READ_BYTES ? 0 : 1) : endId"),
+        EXTENSION_COUNTS_FROM_THE_RESPONSE(
+                "node.WorkerTimingTest#anExtendedLeaseCountsFromTheRequest",
+                "node/Leases",
+                "submittedAt + leaseNanos",
+                "node.clock.nanoTime() + leaseNanos"),
+        ACKS_OVERTAKE_A_RETURNED_MESSAGE(WORKERS, "node/worker/Invocation", "brokenRuns.add(run);", ""),
+        FOLLOWERS_OF_A_RUNNING_HANDLER_ARE_FORGOTTEN(
+                WORKERS,
+                "node/worker/InvocationBuffer",
+                "started.forEach(invocation -> collect(invocation.next, all));",
+                ""),
+        BATCHES_HAVE_NO_BYTE_LIMIT(WORKERS, "node/worker/Invocation", "|| bytes + next.size() > MAX_BATCH_BYTES", ""),
+        PREFETCH_IGNORES_BUFFERED_BYTES(WORKERS, "node/worker/Prefetch", "buffer.bytes() >= maxBytes", "maxBytes == 0"),
+        QUARANTINE_ADMITS_EVERY_WORKER(WORKERS, "node/worker/Quarantine", "|| isOccupiedBy(worker)", "|| true"),
+        QUARANTINE_IS_NEVER_LEFT(WORKERS, "node/worker/Quarantine", "occupant.compareAndSet(worker, null);", ""),
+        RUNS_IGNORE_THE_BYTES_OF_A_FETCH(
+                NODES,
+                "queue/LeasedRuns",
+                "new HeadRun(List.of(next), 1, next.bytes)",
+                "new HeadRun(List.of(next), 1, 0)"),
+        RUNS_ARE_SCANNED_BEYOND_THEIR_END(NODES, "queue/LeasedRuns", "message.id > runEnd", "runEnd == 0"),
+        REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(
+                NODES,
+                "queue/RedrivePage",
+                "&& !moved.isEmpty()) {",
+                "&& !moved.isEmpty()) { return true; } else if (moved == null) {"),
+        REDRIVE_SKIPS_A_MESSAGE_AFTER_A_FULL_PAGE(
+                NODES, "queue/RedriveTask", "messages.get(limit - 1).id() + 1", "messages.get(limit - 1).id() + 9"),
+        REDRIVE_READS_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "readBytes += size(body);", ""),
+        REDRIVE_MOVES_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "movedBytes += size(body);", ""),
+        REDRIVE_IGNORES_THE_ERROR(NODES, "queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
+        DEAD_LETTERS_MOVE_WITHOUT_LIMIT(NODES, "replica/DeadLetterMover", "|| bytes >= MAX_BYTES", ""),
+        CLEANER_REWRITES_WITHOUT_LIMIT(NODES, "replica/LogCleaner", "bytes += body.length;", ""),
+        CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "replica/LogCleaner", "break;", "return null;"),
+        CLEANER_WAITS_FOR_TOO_MUCH_GARBAGE(
+                NODES,
+                "queue/Cleaning",
+                "&& dead >= queue.tracked.logBytes()",
+                "&& dead >= 20 * queue.tracked.logBytes()");
+
+        final String test;
+        final Change change;
+
+        Mutant(String test, String file, String from, String to) {
+            this.test = test;
+            this.change = new Change(file, from, to);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void isDetected(Mutant mutant) throws IOException, ClassNotFoundException {
+        try (MutatedLibrary library = MutatedLibrary.with(List.of(mutant.change))) {
+            List<Failure> failures = library.failures(mutant.test);
+            assertThat(failures).as("failures of %s", mutant.test).isNotEmpty();
+            System.out.println(mutant + ": " + failures.get(0).getException());
+        }
+    }
+
+    @Test
+    void allTestsPassWithoutMutation() throws IOException, ClassNotFoundException {
+        try (MutatedLibrary library = MutatedLibrary.with(List.of())) {
+            for (String test : Stream.of(Mutant.values())
+                    .map(mutant -> mutant.test)
+                    .distinct()
+                    .toList()) {
+                assertThat(library.failures(test)).as(test).isEmpty();
+            }
+        }
+    }
+}
