@@ -16,10 +16,10 @@ public final class Addresses {
     /** How much of a node's ID a JGroups address can hold. */
     public static final int MAX_ID_BYTES = 255;
 
-    /** Only a subclass can see whether the JVM has a print function. */
+    /** Only a subclass can see whether the print function is still JGroups' default. */
     private static final class Printing extends ExtendedUUID {
         static boolean isCustom() {
-            return print_function != null;
+            return print_function != null && print_function.getClass().getNestHost() != ExtendedUUID.class;
         }
     }
 
