@@ -5,6 +5,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -16,8 +17,13 @@ import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.settings.NodeSettings;
+import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -30,8 +36,12 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A node that is a member of the cluster. Adds what needs a local {@link Replica} to the queue calls that it inherits. */
-public final class MemberNode extends ReplicatedNode {
+/**
+ * A node that is a member of the cluster. Adds what needs a local {@link Replica} to the queue calls that it inherits. It
+ * repeats its interfaces for applications that wrap a node in a proxy of {@code getClass().getInterfaces()}.
+ */
+public final class MemberNode extends ReplicatedNode
+        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings {
     final Replica replica;
     private final NodeOptions options;
     private final OriginScans originScans;
