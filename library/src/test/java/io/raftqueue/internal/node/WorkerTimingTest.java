@@ -11,11 +11,15 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
@@ -82,6 +86,26 @@ class WorkerTimingTest {
                     .untilAsserted(
                             () -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(600)));
         }
+    }
+
+    @Test
+    void moreLeasesAreExtendedThanOneCommandHolds() {
+        int count = 2 * DeliveryCommand.MAX_DELIVERIES + 1;
+        queue.configure(settings -> settings.lease(ofSeconds(2)));
+        queue.sendAll(Collections.nCopies(count, "x"));
+        Queue<Delivery<String>> held = new ConcurrentLinkedQueue<>();
+        queue.subscribe(WorkerOptions.of(3).prefetch(0), DeliveryCommand.MAX_DELIVERIES, Duration.ZERO, batch -> {
+            batch.forEach(held::add);
+            finish.await();
+        });
+        await().until(() -> held.size() == count);
+
+        clock.advanceToDeadlineIn(ofMillis(500));
+        clock.advanceToDeadlineIn(ofMillis(500));
+
+        await().untilAsserted(() -> assertThat(held)
+                .filteredOn(delivery -> !delivery.leaseRemaining().equals(ofSeconds(2)))
+                .isEmpty());
     }
 
     /** The cluster may have applied the command at once, so a late response must not make the lease seem longer. */

@@ -2,9 +2,12 @@ package io.raftqueue.internal.node.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.worker.SimulatedWorker.Ending;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,6 +67,29 @@ class RunsTest {
         queue.runUntil(queue::isEmpty);
 
         assertThat(worker.startedIds).hasSize(5_010).isSorted();
+    }
+
+    /** The message is the last of its run, so no release of later ones holds the worker back. */
+    @ParameterizedTest
+    @CsvSource({"THROWS, false", "SETTLES, false", "SETTLES, true"})
+    void oneHandlerGetsNothingNewWhileTheReturnOfAMessageIsRetried(Ending ending, boolean releases) {
+        queue.send(3, 100);
+        var worker = new SimulatedWorker(queue, WorkerOptions.of(1).prefetch(0), 1, Duration.ZERO);
+        worker.latency = () -> 1_000_000;
+        Queue<Failure> failures = new ArrayDeque<>();
+        worker.failure = failures::poll;
+        worker.ownSettlement = message -> releases ? Settlement.release() : Settlement.nack("failed");
+        worker.ending = message -> {
+            if (worker.startedIds.size() > 1) {
+                return Ending.RETURNS;
+            }
+            failures.add(Failure.TRANSIENT);
+            return ending;
+        };
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.startedIds).containsExactly(1L, 1L, 2L, 3L);
     }
 
     @Test
