@@ -1,0 +1,290 @@
+package io.raftqueue.internal.node.worker;
+
+import static io.raftqueue.internal.node.worker.ScriptedWorker.LEASE;
+import static io.raftqueue.internal.node.worker.ScriptedWorker.handled;
+import static java.time.Duration.ofMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.node.worker.ScriptedWorker.Message;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Every message that a worker holds is settled once, in commands that the queue accepts, however the worker ends. */
+@Tag("deterministic")
+class WorkerSettlementsTest {
+    private static final int MAX = DeliveryCommand.MAX_DELIVERIES;
+
+    private final ScriptedWorker worker = new ScriptedWorker(WorkerOptions.of(1).prefetch(10), 1);
+
+    @ParameterizedTest
+    @CsvSource({"0, 2", "1, 1"})
+    void aBatchHasFourMebibytesAtMost(int excess, int batchSize) {
+        var batches = new ScriptedWorker(WorkerOptions.of(1), 10);
+        List<Message> messages = batches.messages(1, 3);
+        messages.get(0).size = 3 << 20;
+        messages.get(1).size = (1 << 20) + excess;
+        batches.receive(messages);
+
+        assertThat(handled(batches.startTask())).hasSize(batchSize);
+    }
+
+    @Test
+    void neitherABatchNorACommandSpansARecreatedQueue() {
+        var batches = new ScriptedWorker(WorkerOptions.of(1), 10);
+        List<Message> messages = batches.messages(1, 4);
+        messages.get(2).queueUid = 2;
+        messages.get(3).queueUid = 3;
+        batches.receive(messages);
+
+        assertThat(handled(batches.startTask())).containsExactly(1L, 2L);
+        batches.report(batches.machine::pause);
+
+        assertThat(batches.actions()).containsExactly("release 3", "release 4");
+    }
+
+    @Test
+    void acksAreGatheredUpToTheLimitOfACommand() {
+        var batches = new ScriptedWorker(WorkerOptions.of(1).prefetch(2 * MAX), MAX / 2);
+        batches.receive(batches.messages(1, MAX));
+        batches.receive(batches.messages(MAX + 1, 2 * MAX));
+        Task<Message> task = batches.startTask();
+        for (int i = 0; i < 4; i++) {
+            batches.succeed(task);
+        }
+
+        assertThat(batches.settlements)
+                .extracting(command -> command.messages.size())
+                .startsWith(MAX / 2, MAX);
+    }
+
+    @Test
+    void aLargeReleaseIsSplitAtTheLimitOfACommand() {
+        var hoarder = new ScriptedWorker(WorkerOptions.of(1).prefetch(2 * MAX), 1);
+        hoarder.receive(hoarder.messages(1, MAX));
+        hoarder.receive(hoarder.messages(MAX + 1, MAX + 1));
+
+        hoarder.report(hoarder.machine::pause);
+
+        assertThat(hoarder.settlements)
+                .extracting(command -> command.messages.size())
+                .containsExactly(MAX, 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TRANSIENT, -1, true",
+        "NOT_ALLOWED, 1, true",
+        "NOT_ALLOWED, 0, false",
+        "PERMANENT, 1, false",
+        "FATAL, 1, false"
+    })
+    void aFailedSettlementIsRetriedWhileItMaySucceed(Failure failure, long leaseNanosLeft, boolean retried) {
+        List<Message> messages = worker.messages(1, 1);
+        worker.receive(messages);
+        worker.fail(worker.startTask());
+        assertThat(worker.actions()).containsExactly("nack 1");
+
+        messages.get(0).leaseDeadline = worker.now + leaseNanosLeft;
+        worker.failSettlement(failure);
+        worker.pass(ofMillis(199));
+        assertThat(worker.actions()).isEmpty();
+        worker.pass(ofMillis(1));
+        assertThat(worker.actions()).isEqualTo(retried ? List.of("nack 1") : List.of());
+
+        worker.confirm();
+        stop();
+        assertThat(worker.machine.isQuiescent(task -> false)).isTrue();
+    }
+
+    /** Stops the worker, and ends its requests. */
+    private void stop() {
+        worker.report(now -> worker.machine.stop(false, now));
+        while (!worker.requests.isEmpty()) {
+            worker.failLease(Failure.PERMANENT);
+        }
+    }
+
+    private void stopWaiting() {
+        worker.report(now -> worker.machine.stopWaiting(task -> false, now));
+    }
+
+    @Test
+    void closingMakesOneLastAttemptAtEverySettlement() {
+        worker.receive(worker.messages(1, 3));
+        Task<Message> task = worker.startTask();
+        worker.fail(task);
+        worker.fail(task);
+        worker.succeed(task);
+        stop();
+        worker.failSettlement(Failure.TRANSIENT);
+        assertThat(worker.actions()).containsExactly("nack 1", "nack 2", "cancel", "ack 3");
+
+        stopWaiting();
+        assertThat(worker.actions()).containsExactly("nack 1", "drained");
+        for (int i = 0; i < 3; i++) {
+            worker.failSettlement(Failure.TRANSIENT);
+        }
+
+        assertThat(worker.actions()).containsExactly("terminated");
+    }
+
+    @Test
+    void anAbandonedHandlerIsNeitherExtendedNorSettled() {
+        worker.receive(worker.messages(1, 1));
+        Task<Message> task = worker.startTask();
+        stop();
+        stopWaiting();
+        assertThat(worker.actions()).containsExactly("cancel", "abandon", "drained");
+
+        worker.pass(LEASE);
+        worker.succeed(task);
+
+        assertThat(worker.extensions).isEmpty();
+        assertThat(worker.actions()).containsExactly("terminated");
+    }
+
+    @Test
+    void aHandlerThatClosesItsOwnWorkerIsStillSettled() {
+        worker.receive(worker.messages(1, 1));
+        Task<Message> closing = worker.startTask();
+        stop();
+        worker.report(now -> worker.machine.stopWaiting(task -> task == closing, now));
+        assertThat(worker.actions()).containsExactly("cancel");
+
+        worker.succeed(closing);
+        assertThat(worker.actions()).containsExactly("ack 1");
+        worker.confirm();
+
+        assertThat(worker.actions()).containsExactly("drained", "terminated");
+    }
+
+    @Test
+    void closingAwaitsALeaseFromABacklogAndReleasesItsMessages() {
+        worker.report(now -> worker.machine.stop(true, now));
+        assertThat(worker.machine.isClosed()).isTrue();
+
+        worker.receive(worker.messages(1, 2));
+
+        assertThat(worker.actions()).containsExactly("release 1 2");
+    }
+
+    @Test
+    void closingCancelsALeaseFromABacklogThatIsNotAnswered() {
+        worker.report(now -> worker.machine.stop(true, now));
+
+        worker.pass(ofMillis(249));
+        assertThat(worker.actions()).isEmpty();
+        worker.pass(ofMillis(1));
+
+        assertThat(worker.actions()).containsExactly("cancel");
+    }
+
+    @Test
+    void aDisconnectedWorkerReleasesWhatItHasNotStartedAndSettlesTheRest() {
+        worker.receive(worker.messages(1, 3));
+        Task<Message> task = worker.startTask();
+
+        worker.failLease(Failure.FATAL);
+        worker.succeed(task);
+        worker.confirm();
+        worker.pass(LEASE);
+
+        assertThat(worker.actions()).containsExactly("release 2 3", "ack 1");
+        assertThat(worker.requests).isEmpty();
+    }
+
+    @Test
+    void aReplacementKeepsTheRunningHandlersAndReleasesTheOtherMessages() {
+        List<Message> messages = worker.messages(1, 3);
+        worker.receive(messages);
+        Task<Message> task = worker.startTask();
+
+        worker.replaceMachine(List.of(task));
+        assertThat(worker.actions()).containsExactly("release 2 3");
+        assertThat(worker.requests)
+                .as("requests while the only slot is occupied")
+                .isEmpty();
+        worker.confirm();
+        worker.pass(LEASE.multipliedBy(2));
+        assertThat(messages.get(0).leaseDeadline).isGreaterThan(worker.now);
+
+        worker.succeed(task);
+        assertThat(worker.actions()).containsExactly("ack 1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PAUSED, PAUSED", "DISCONNECTED, ACTIVE", "DRAINING, DRAINING", "TERMINATED, TERMINATED"})
+    void aReplacementContinuesInTheStateOfTheOldMachine(WorkerMachine.State old, WorkerMachine.State expected) {
+        switch (old) {
+            case PAUSED -> worker.report(worker.machine::pause);
+            case DISCONNECTED -> worker.failLease(Failure.FATAL);
+            default -> stop();
+        }
+        if (old == WorkerMachine.State.TERMINATED) {
+            stopWaiting();
+        }
+        assertThat(worker.machine.state()).isEqualTo(old);
+        worker.actions();
+
+        worker.replaceMachine(List.of());
+
+        assertThat(worker.machine.state()).isEqualTo(expected);
+        assertThat(worker.actions()) // the effects of the old machine may have been lost
+                .isEqualTo(old == WorkerMachine.State.TERMINATED ? List.of("drained", "terminated") : List.of());
+    }
+
+    @Test
+    void closingReleasesWhatHasNotStartedAndStartsNoQueuedTask() {
+        worker.receive(worker.messages(1, 2));
+
+        stop();
+
+        assertThat(worker.actions()).containsExactly("cancel", "release 1 2");
+        assertThat(handled(worker.startTask())).isEmpty();
+    }
+
+    @Test
+    void theDrainTimeoutCancelsALeaseFromABacklog() {
+        worker.report(now -> worker.machine.stop(true, now));
+
+        stopWaiting();
+
+        assertThat(worker.actions()).containsExactly("cancel", "drained");
+    }
+
+    @Test
+    void aPausedWorkerHoldsBackNoAckAndStartsNoLateResponse() {
+        worker.receive(worker.messages(1, 2));
+        Task<Message> task = worker.startTask();
+        worker.succeed(task);
+        worker.succeed(task);
+        assertThat(worker.actions()).containsExactly("ack 1");
+
+        worker.report(worker.machine::pause);
+        assertThat(worker.actions()).containsExactly("cancel", "ack 2");
+        worker.receive(worker.messages(3, 3));
+
+        assertThat(worker.actions()).containsExactly("release 3");
+        assertThat(worker.queuedTasks).isEmpty();
+    }
+
+    @Test
+    void aWorkerThatPausesWhenIdleLooksOnceMoreAfterItsLastAck() {
+        worker.machine.pauseWhenIdle();
+        worker.receive(worker.group(1, 1));
+        worker.succeed(worker.startTask());
+        worker.confirm();
+
+        worker.receive(); // requested before the ack, which may have unblocked the next message of the group
+        assertThat(worker.machine.state()).isEqualTo(WorkerMachine.State.ACTIVE);
+        worker.receive();
+
+        assertThat(worker.machine.state()).isEqualTo(WorkerMachine.State.PAUSED);
+        assertThat(worker.requests).isEmpty();
+    }
+}
