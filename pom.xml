@@ -103,6 +103,8 @@
     <error-prone.version>2.42.0</error-prone.version>
     <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest-junit5.version>1.2.3</pitest-junit5.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <!-- Otherwise the JVM generates classes for each string concatenation on first use, which slows startup. -->

@@ -254,5 +254,84 @@
         </dependency>
       </dependencies>
     </profile>
+
+    <profile>
+      <!-- Mutation testing of the pure state and the worker's state machine: .ci/run mutation. Each surviving mutant runs
+           every test that covers it, so only fast tests take part. -->
+      <id>mutation</id>
+      <properties>
+        <!-- -Dmutation.classes='*.DeliveryRules*' -Dmutation.threshold=0 tries one class. -->
+        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*</mutation.classes>
+        <mutation.threshold>80</mutation.threshold>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>${pitest.version}</version>
+            <configuration>
+              <targetClasses>${mutation.classes}</targetClasses>
+              <!-- The parts of the worker that use threads or a node. No deterministic test can run them. -->
+              <excludedClasses>
+                <class>*.worker.HandlingWorker*</class>
+                <class>*.worker.HandlerContext*</class>
+                <class>*.worker.HandlerFailures*</class>
+                <class>*.worker.HandlerThreads*</class>
+                <class>*.worker.LeasedDelivery*</class>
+                <class>*.worker.Work</class>
+                <class>*.worker.WorkSource*</class>
+                <class>*.worker.Workers*</class>
+              </excludedClasses>
+              <excludedMethods>
+                <method>toString</method>
+                <method>hashCode</method>
+              </excludedMethods>
+              <!-- Conditions and calls. PIT's other defaults, arithmetic and return values, would take too long. -->
+              <mutators>
+                <mutator>CONDITIONALS_BOUNDARY</mutator>
+                <mutator>NEGATE_CONDITIONALS</mutator>
+                <mutator>VOID_METHOD_CALLS</mutator>
+              </mutators>
+              <targetTests>
+                <test>io.raftqueue.internal.queue.*Test</test>
+                <test>io.raftqueue.internal.node.worker.*Test</test>
+              </targetTests>
+              <includedGroups>
+                <group>deterministic</group>
+              </includedGroups>
+              <excludedGroups>${excludedGroups},heavy</excludedGroups>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <jvmArgs>
+                <!-- A mutant that allocates in an endless loop fails early. -->
+                <arg>-Xmx256m</arg>
+                <arg>-XX:CICompilerCount=1</arg>
+                <!-- One scenario of StateModelTest, with redrives, and ten of WorkerModelTest. -->
+                <arg>-Dseed=-1000</arg>
+                <arg>-Dseeds=0</arg>
+                <arg>-Dseeds.jobs=0</arg>
+                <arg>-Dworker.seeds=10</arg>
+                <!-- Without RerunPolicy, which would fail a class for all mutants after the first that it kills. -->
+                <arg>-Djunit.jupiter.extensions.autodetection.enabled=true</arg>
+                <arg>-Djunit.jupiter.extensions.autodetection.include=*.MutantTestDiscovery</arg>
+              </jvmArgs>
+              <timeoutConstant>2000</timeoutConstant>
+              <mutationThreshold>${mutation.threshold}</mutationThreshold>
+              <outputFormats>
+                <format>HTML</format>
+                <format>XML</format>
+              </outputFormats>
+            </configuration>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>${pitest-junit5.version}</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

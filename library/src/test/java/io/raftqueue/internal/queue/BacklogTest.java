@@ -67,6 +67,7 @@ class BacklogTest {
     }
 
     @Test
+    @Tag("heavy")
     void shortBacklogIsExact() {
         Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         ArrayDeque<long[]> reference = new ArrayDeque<>();

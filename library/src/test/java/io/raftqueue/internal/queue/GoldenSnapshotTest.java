@@ -312,6 +312,7 @@ class GoldenSnapshotTest {
 
     /** Members running different releases compare this hash: 64-bit FNV-1a over the snapshot without its header. */
     @Test
+    @Tag("heavy")
     void hashOfALargeStateMatchesItsSnapshot() {
         QueueState state = new QueueState();
         for (int i = 0; i < 100; i++) {

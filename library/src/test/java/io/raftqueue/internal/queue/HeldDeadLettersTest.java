@@ -37,6 +37,7 @@ class HeldDeadLettersTest {
     private int level = CommandCodec.LEVEL;
 
     @Test
+    @Tag("heavy")
     void aResumedSearchFindsTheSameAsANewOne() {
         for (int seed = 0; seed < 30; seed++) {
             var random = new Random(seed);

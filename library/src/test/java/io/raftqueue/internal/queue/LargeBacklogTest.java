@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The memory of a message, and the work of one step, do not grow with the backlog. Work is counted in allocated bytes. */
 @Tag("deterministic")
+@Tag("heavy")
 class LargeBacklogTest {
     private static final int COUNT = 20_000;
     private static final int STEP = Rules.Limits.DEFAULT.maxExpirations();

@@ -229,6 +229,7 @@ class QueueStateTest {
     }
 
     @Test
+    @Tag("heavy")
     void waitersAreNotifiedWhenLeaseCapacityIsFreed() {
         List<ReplicatedQueueStats> reported = new ArrayList<>();
         Changes changes = new Changes() {
@@ -315,6 +316,7 @@ class QueueStateTest {
 
     /** Without a shared budget each queue would be exact and take 4 MB of heap. */
     @Test
+    @Tag("heavy")
     void queuesWithByteLimitsShareOneBucketBudget() {
         int many = 12;
         for (int i = 0; i < many; i++) {
@@ -382,6 +384,7 @@ class QueueStateTest {
 
     /** One entry evicts a bounded number of keys, so some expired ones are still stored. */
     @Test
+    @Tag("heavy")
     void expiredKeyStaysExpiredWhenTheWindowGrows() {
         setWindow(1, 1_000);
         List<SendingCommand.OutgoingMessage> keyed = new ArrayList<>();
@@ -428,6 +431,7 @@ class QueueStateTest {
     }
 
     @Test
+    @Tag("heavy")
     void messageReturnedAfterManyTakesStillExpires() {
         apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)), Changes.NONE);
         int serial = 2;

@@ -51,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the code, not the checksums: any change in behaviour needs a new level.
  */
 @Tag("deterministic")
+@Tag("heavy")
 class ReleasedHistoriesTest {
     private static final UUID[] NODES = {new UUID(1, 1), new UUID(2, 1), new UUID(-3, 1)};
 

@@ -941,6 +941,7 @@ class StateModelTest {
 
     /** A command that crashed the state, or left an unreadable snapshot, would stop every member permanently. */
     @Test
+    @Tag("heavy")
     void noDecodableCommandBreaksTheState() {
         Run run = new Run(FIRST_JOBS_SEED, InjectedBug.NONE);
         run.run();

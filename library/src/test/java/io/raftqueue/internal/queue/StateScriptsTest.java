@@ -43,6 +43,7 @@ class StateScriptsTest {
 
     /** A new command must be demonstrated in a script. */
     @Test
+    @Tag("heavy")
     void everyCommandIsInAScript() throws IOException, URISyntaxException {
         Set<Class<?>> usedCommands = new HashSet<>();
         for (Path script : files()) {

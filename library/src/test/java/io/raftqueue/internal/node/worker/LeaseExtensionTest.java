@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a worker extends its leases before they expire. Time is simulated, so no stall can delay it. */
 @Tag("deterministic")
+@Tag("heavy")
 class LeaseExtensionTest {
     private static final int HANDLERS = 10;
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how much a worker leases, and when. Time is simulated, so rates do not depend on the machine. */
 @Tag("deterministic")
+@Tag("heavy")
 class PrefetchTest {
     private static final WorkerOptions EIGHT = WorkerOptions.of(8);
     private static final Duration QUICK = Duration.ofNanos(20_000);

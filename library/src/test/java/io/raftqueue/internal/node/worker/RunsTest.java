@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the speed and order of pipelined workers, in simulated time. {@link SimulatedWorker} checks the order of groups. */
 @Tag("deterministic")
+@Tag("heavy")
 class RunsTest {
     private final SimulatedQueue queue = new SimulatedQueue();
 
