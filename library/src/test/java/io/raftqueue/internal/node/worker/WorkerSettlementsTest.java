@@ -287,4 +287,18 @@ class WorkerSettlementsTest {
         assertThat(worker.machine.state()).isEqualTo(WorkerMachine.State.PAUSED);
         assertThat(worker.requests).isEmpty();
     }
+
+    @Test
+    void aReplacementSendsTheAcksThatWereStillGathered() {
+        worker.receive(worker.messages(1, 2));
+        Task<Message> task = worker.startTask();
+        worker.succeed(task);
+        worker.succeed(task);
+        assertThat(worker.actions()).containsExactly("ack 1");
+
+        worker.replaceMachine(List.of());
+        worker.confirm();
+
+        assertThat(worker.actions()).containsExactly("ack 1", "ack 2");
+    }
 }
