@@ -36,8 +36,8 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
      */
     public JGroupsRaft(String name, Transport transport) {
         this.transport = transport;
-        raft = new HardenedRaft(name);
-        election = new HardenedElection(raft);
+        raft = LevelCheckingLog.usedBy(() -> new HardenedRaft(name));
+        election = LevelCheckingLog.usedBy(() -> new HardenedElection(raft));
         link = new RaftLink(raft, election, transport);
         link.setUpProtocol(election);
         election.setDownProtocol(link).setUpProtocol(raft);
