@@ -52,11 +52,14 @@ public final class CommandCodec {
     /** The format level of the fifth release. */
     public static final int LEVEL_8 = 8;
 
+    /** The format level of the sixth release. */
+    public static final int LEVEL_9 = 9;
+
     /** The newest level that this release supports: that of its newest command, setting or rule. */
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),
                     Stream.of(Setting.values()).map(Setting::level))
-            .reduce(LEVEL_8, Math::max);
+            .reduce(LEVEL_9, Math::max);
 
     public static final int MAX_COMMANDS = 65_536;
 
