@@ -76,9 +76,10 @@ final class RedrivenQueue {
     /** Settles messages until none waits or is leased, and returns their sorted payloads, one for each id. */
     private List<Long> settleAll(String action) {
         Map<String, Long> payloads = new HashMap<>();
-        for (JsonNode queue = json(request("GET", PATH, ""));
-                queue.path("depth").asLong() + queue.path("leased").asLong() > 0;
-                queue = json(request("GET", PATH, ""))) {
+        // Unlike the queue's statistics, a listing is linearizable.
+        while (!json(request("GET", PATH + "/messages?timeout=5s&limit=1", ""))
+                .path("messages")
+                .isEmpty()) {
             Response leased = request("POST", PATH + "/lease?timeout=5s&wait=1s&max=5", "");
             if (leased.status() == 200) {
                 for (JsonNode message : json(leased).path("messages")) {
