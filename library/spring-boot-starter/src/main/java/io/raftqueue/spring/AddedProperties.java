@@ -29,12 +29,11 @@ import org.springframework.util.unit.DataSize;
  * Binds the properties that {@link RaftQueueProperties} has no component for, because it is a released record: newer
  * options, and {@code raftqueue.queues.NAME.*} from the library's table of settings. It takes part in the binding of that
  * record, so that Spring's check for unknown properties accepts exactly these names. Its values are complete once the
- * record is bound. It also corrects the record's {@linkplain DataDirectory directory}.
+ * record is bound. It also corrects the record's {@linkplain PathProperties paths}.
  */
 final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("raftqueue");
     private static final ConfigurationPropertyName QUEUES = PREFIX.append("queues");
-    private static final ConfigurationPropertyName DIRECTORY = PREFIX.append("directory");
 
     private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
 
@@ -83,12 +82,14 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
             @Override
             public @Nullable Object onSuccess(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-                String text = directoryText(name, context, parent);
+                String text = pathText(name, target, context, parent);
                 return super.onSuccess(
                         name,
                         target,
                         context,
-                        text != null && result instanceof Path found ? DataDirectory.of(text, found) : result);
+                        text != null && result instanceof Path found
+                                ? PathProperties.resolve(name.toString(), text, found)
+                                : result);
             }
 
             /** Spring fails to make a path of a resource in a jar. */
@@ -96,7 +97,7 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
             public @Nullable Object onFailure(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
                     throws Exception {
-                String text = directoryText(name, context, parent);
+                String text = pathText(name, target, context, parent);
                 return text == null ? super.onFailure(name, target, context, error) : Path.of(text);
             }
 
@@ -114,11 +115,12 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
         };
     }
 
-    /** Returns the value as it was written, if this is the directory and it was given as a path rather than a URL. */
-    private static @Nullable String directoryText(
-            ConfigurationPropertyName name, BindContext context, BindHandler handler) {
+    /** Returns the value as it was written, if this is one of the record's paths and was not given as a URL. */
+    private static @Nullable String pathText(
+            ConfigurationPropertyName name, Bindable<?> target, BindContext context, BindHandler handler) {
         ConfigurationProperty property = context.getConfigurationProperty();
-        if (!DIRECTORY.equals(name) || property == null || !(property.getValue() instanceof CharSequence)) {
+        boolean path = PREFIX.isAncestorOf(name) && target.getType().resolve() == Path.class;
+        if (!path || property == null || !(property.getValue() instanceof CharSequence)) {
             return null;
         }
         String text = context.getBinder()

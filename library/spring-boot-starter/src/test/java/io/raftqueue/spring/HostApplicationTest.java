@@ -144,6 +144,33 @@ class HostApplicationTest {
                 .anySatisfy(line -> assertThat(line).contains("old-classes", "move the node's files"));
     }
 
+    private Path tokenFileWith(Path classPathEntry, Path configured) throws Exception {
+        return withClassPath(
+                classPathEntry,
+                () -> start(StarterOnly.class, TEMPORARY, "raftqueue.token-file=" + configured)
+                        .getBean(RaftQueueProperties.class)
+                        .tokenFile());
+    }
+
+    @Test
+    void theTokenFileIsAResourceOnlyIfThereIsNoSuchFile() throws Exception {
+        Path classes = directory.resolve("token-classes");
+        Path file = Files.writeString(directory.resolve("token"), "production");
+        Path name = file.getRoot().relativize(file);
+        Files.createDirectories(classes.resolve(name).getParent());
+        Path resource = Files.writeString(classes.resolve(name), "development");
+        Path jar = directory.resolve("token.jar");
+        try (var out = new JarOutputStream(Files.newOutputStream(jar))) {
+            out.putNextEntry(new JarEntry(name.toString().replace('\\', '/')));
+        }
+        assertThat(tokenFileWith(classes, file)).isEqualTo(file);
+        assertThat(tokenFileWith(jar, file)).isEqualTo(file);
+        assertThat(warnings.lines).isEmpty();
+
+        assertThat(tokenFileWith(classes, name)).isEqualTo(resource);
+        assertThat(warnings.lines).singleElement().asString().contains("raftqueue.token-file", "token-classes");
+    }
+
     /** Delivers the ready event last, as an executor may. */
     static class LateReadyEvent extends SimpleApplicationEventMulticaster {
         final List<Runnable> held = new ArrayList<>();
