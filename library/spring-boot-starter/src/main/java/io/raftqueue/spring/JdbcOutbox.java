@@ -78,8 +78,9 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
                     ? String.valueOf(e.getMessage())
                     : "The outbox table " + table.name() + " could not be checked: "
                             + NestedExceptionUtils.getMostSpecificCause(e) + ". The check will be repeated.";
-            monitor.report(new OutboxMonitor.Problem(description, optional, false));
-            if (!(e instanceof SetupException)) {
+            boolean unchecked = !(e instanceof SetupException);
+            monitor.report(new OutboxMonitor.Problem(description, optional, unchecked));
+            if (unchecked) {
                 monitor.suspect();
             }
         }
@@ -107,10 +108,11 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
             throw new IllegalStateException(unsupported);
         }
         OutboxMonitor.Problem problem = monitor.problem();
-        if (problem != null && optional && !problem.passing()) {
+        String refusal = optional ? monitor.refusal() : null;
+        if (refusal != null) {
             monitor.messageAffected();
             relay.wake(); // to check again
-            throw new IllegalStateException(problem.description());
+            throw new IllegalStateException(refusal);
         }
         requireTransaction();
         table.insert(queue, payload, options);

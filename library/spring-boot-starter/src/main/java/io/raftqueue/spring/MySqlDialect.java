@@ -36,7 +36,7 @@ final class MySqlDialect implements OutboxDialect {
     @Override
     public void begin(Connection connection, Duration timeout, Undo undo) throws SQLException {
         int millis = OutboxDialect.limitNetworkWait(connection, timeout, undo);
-        connection.rollback(); // a pool's test query may have begun a transaction, which fixes the level
+        end(connection, false); // a pool's test query may have begun a transaction, which fixes the level
         try (Statement statement = connection.createStatement()) {
             try (ResultSet result = statement.executeQuery("SELECT @@wait_timeout, @@sql_safe_updates")) {
                 result.next();
@@ -48,6 +48,12 @@ final class MySqlDialect implements OutboxDialect {
             // That level is for the next transaction, which would be the application's if ours touched no table.
             statement.execute("START TRANSACTION");
         }
+    }
+
+    /** With {@code jdbc:mysql:loadbalance}, the methods of JDBC switch to another session, and statements do not. */
+    @Override
+    public void end(Connection connection, boolean commit) throws SQLException {
+        OutboxDialect.execute(connection, commit ? "COMMIT" : "ROLLBACK");
     }
 
     /**
@@ -104,11 +110,30 @@ final class MySqlDialect implements OutboxDialect {
         }
     }
 
+    /** InnoDB appends the primary key to every index. */
+    @Override
+    public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
+        return !jdbc.queryForList("SELECT index_name FROM information_schema.statistics" + where(table)
+                        + " GROUP BY index_name HAVING MAX(sub_part) IS NULL"
+                        + " AND GROUP_CONCAT(column_name ORDER BY seq_in_index) IN ('queue', 'queue,seq')")
+                .isEmpty();
+    }
+
+    @Override
+    public String addQueueIndex(String table) {
+        return "ALTER TABLE " + table + " ADD INDEX (queue, seq)";
+    }
+
+    /** Selects the table in {@code information_schema}. */
+    private static String where(String table) {
+        int dot = table.indexOf('.');
+        return " WHERE table_schema = " + (dot < 0 ? "DATABASE()" : "'" + table.substring(0, dot) + "'")
+                + " AND table_name = '" + table.substring(dot + 1) + "'";
+    }
+
     @Override
     public @Nullable String flawOf(JdbcTemplate jdbc, String table) {
-        int dot = table.indexOf('.');
-        String where = " WHERE table_schema = " + (dot < 0 ? "DATABASE()" : "'" + table.substring(0, dot) + "'")
-                + " AND table_name = '" + table.substring(dot + 1) + "'";
+        String where = where(table);
         List<String> engines = jdbc.query(
                 "SELECT engine FROM information_schema.tables" + where,
                 (result, number) -> Objects.requireNonNullElse(result.getString(1), "a view"));

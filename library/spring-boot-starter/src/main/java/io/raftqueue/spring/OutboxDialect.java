@@ -11,7 +11,9 @@ import org.springframework.transaction.TransactionDefinition;
 
 /**
  * What the outbox does differently on each database. Its connections are the application's, and a pooler such as
- * PgBouncer gives a session to other clients after each transaction, so no setting may outlast one.
+ * PgBouncer gives a session to other clients after each transaction, so no setting may outlast one. A load-balancing
+ * driver leaves its session at {@link Connection#commit} and {@link Connection#rollback}, so neither may be called while
+ * that session has a changed setting.
  */
 interface OutboxDialect {
     /** Returns null for a database that is not supported. Either of the two drivers may call MariaDB "MySQL". */
@@ -51,10 +53,28 @@ interface OutboxDialect {
      */
     void begin(Connection connection, Duration timeout, Undo undo) throws SQLException;
 
+    /** Ends the transaction on the session on which it began, and stays on that session. */
+    default void end(Connection connection, boolean commit) throws SQLException {
+        if (commit) {
+            connection.commit();
+        } else {
+            connection.rollback();
+        }
+    }
+
     /** Returns the statement that deletes this many rows by their {@code seq}. */
     default String delete(String table, int rows) {
         return "DELETE FROM " + table + " WHERE seq IN (" + String.join(", ", Collections.nCopies(rows, "?")) + ")";
     }
+
+    /** Whether an index of the table has the rows in the order of {@code queue, seq}. */
+    boolean hasQueueIndex(JdbcTemplate jdbc, String table);
+
+    /** Returns the statement that adds that index, if possible without blocking the application. */
+    String addQueueIndex(String table);
+
+    /** Makes the current transaction read in the order of an index, instead of sorting. */
+    default void preferIndexOrder(JdbcTemplate jdbc) {}
 
     /** Returns what is stored in the column {@code order_key}. */
     default String orderKey(String key) {
@@ -108,6 +128,25 @@ interface OutboxDialect {
             execute(connection, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             execute(connection, "SET LOCAL idle_in_transaction_session_timeout = " + millis);
         }
+
+        @Override
+        public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
+            return !jdbc.queryForList("SELECT 1 FROM pg_index WHERE indrelid = '" + table + "'::regclass AND indisvalid"
+                            + " AND pg_get_indexdef(indexrelid, 1, true) = 'queue'"
+                            + " AND pg_get_indexdef(indexrelid, 2, true) = 'seq'")
+                    .isEmpty();
+        }
+
+        @Override
+        public String addQueueIndex(String table) {
+            return "CREATE INDEX CONCURRENTLY ON " + table + " (queue, seq)";
+        }
+
+        /** The statistics and the cached plans of an outbox are those of an empty table, which is quickly sorted. */
+        @Override
+        public void preferIndexOrder(JdbcTemplate jdbc) {
+            jdbc.execute("SET LOCAL enable_sort = off");
+        }
     }
 
     /** H2 has a level only for the session, which no pooler shares. Spring restores it. */
@@ -119,5 +158,22 @@ interface OutboxDialect {
 
         @Override
         public void begin(Connection connection, Duration timeout, Undo undo) {}
+
+        /** The case in which H2 stores names depends on its settings. */
+        @Override
+        public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
+            return !jdbc.queryForList(
+                            "SELECT 1 FROM INFORMATION_SCHEMA.INDEX_COLUMNS WHERE UPPER(?) IN (UPPER(TABLE_SCHEMA || '.'"
+                                    + " || TABLE_NAME), CASE TABLE_SCHEMA WHEN CURRENT_SCHEMA THEN UPPER(TABLE_NAME) END)"
+                                    + " AND (ORDINAL_POSITION, UPPER(COLUMN_NAME)) IN ((1, 'QUEUE'), (2, 'SEQ'))"
+                                    + " GROUP BY INDEX_NAME HAVING COUNT(*) = 2",
+                            table)
+                    .isEmpty();
+        }
+
+        @Override
+        public String addQueueIndex(String table) {
+            return "CREATE INDEX ON " + table + " (queue, seq)";
+        }
     }
 }

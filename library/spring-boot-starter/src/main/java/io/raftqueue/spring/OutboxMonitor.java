@@ -11,6 +11,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
 import org.springframework.dao.TransientDataAccessException;
+import org.springframework.jdbc.BadSqlGrammarException;
 
 /**
  * Knows why the outbox table cannot be used, such as for a missing privilege. It tries the outbox's statements at
@@ -25,7 +26,8 @@ final class OutboxMonitor {
 
     private static final Set<String> DENIED_STATES = Set.of("42501", "90096"); // PostgreSQL, H2
     private static final Set<Integer> MYSQL_DENIED = Set.of(1044, 1142, 1143);
-    private static final Set<Integer> MYSQL_READ_ONLY = Set.of(1290, 1792, 1836);
+    private static final String POSTGRES_LOCK_TIMEOUT = "55P03";
+    private static final int MYSQL_LOCK_TIMEOUT = 1205;
     private static final int MYSQL_SYNTAX = 1064;
     private static final int MYSQL_STATEMENT_LOG = 1665;
 
@@ -37,7 +39,8 @@ final class OutboxMonitor {
 
     /**
      * @param description the cause and the remedy
-     * @param passing whether it ends by itself, so that the last check says nothing about the next message
+     * @param passing whether it may end by itself, so that the last check says nothing about the next message. Every
+     *     problem may, unless it is known to need a correction
      */
     record Problem(String description, boolean stopsRelay, boolean passing) {}
 
@@ -48,6 +51,23 @@ final class OutboxMonitor {
     @Nullable
     Problem problem() {
         return problem;
+    }
+
+    /**
+     * Returns why a message must not be added, or null. During a passing problem, the insert decides. Only a flaw would
+     * let it succeed wrongly, so the caller's transaction looks for one.
+     */
+    @Nullable
+    String refusal() {
+        Problem known = problem;
+        if (known == null) {
+            return null;
+        }
+        if (!known.passing()) {
+            return known.description();
+        }
+        String flaw = table.flaw();
+        return flaw == null ? null : problem(flaw, true, false).description();
     }
 
     /** Whether a message was refused or is waiting because of the problem. */
@@ -113,9 +133,19 @@ final class OutboxMonitor {
             throw e;
         } catch (DataAccessException e) {
             Throwable cause = e.getMostSpecificCause();
-            boolean readOnly = cause instanceof SQLException sql && MYSQL_READ_ONLY.contains(sql.getErrorCode());
-            return problem(cause.getMessage() + ". " + remedy(cause), stopsRelay, readOnly);
+            if (cause instanceof SQLException sql && isLockTimeout(sql)) {
+                throw e;
+            }
+            // A missing table, column or privilege, or a server that is too old, is "bad grammar" to Spring.
+            boolean lasting = e instanceof BadSqlGrammarException
+                    || (cause instanceof SQLException sql && sql.getErrorCode() == MYSQL_STATEMENT_LOG);
+            return problem(cause.getMessage() + ". " + remedy(cause), stopsRelay, !lasting);
         }
+    }
+
+    /** The drivers of PostgreSQL and MariaDB do not mark it as transient. */
+    private static boolean isLockTimeout(SQLException e) {
+        return e.getErrorCode() == MYSQL_LOCK_TIMEOUT || POSTGRES_LOCK_TIMEOUT.equals(e.getSQLState());
     }
 
     private Problem problem(String causeAndRemedy, boolean stopsRelay, boolean passing) {

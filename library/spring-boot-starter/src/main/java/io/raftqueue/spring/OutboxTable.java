@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -61,7 +62,12 @@ final class OutboxTable {
     private final JdbcTemplate jdbc;
     private final Manager manager;
     private final Duration idleTimeout;
+    private final AtomicBoolean warnedOfIndex = new AtomicBoolean();
     private volatile @Nullable Database database;
+    private volatile boolean indexed;
+
+    /** The queue after which the next search by queue begins, so that the queues take turns. */
+    private volatile String lastServed = "";
 
     /**
      * @param dialect null if the database is not supported
@@ -176,7 +182,20 @@ final class OutboxTable {
         runInTransaction(() -> {
             lock(List.of(NO_ROW));
             jdbc.update(dialect().delete(name, 1), NO_ROW);
+            findIndex();
         });
+    }
+
+    /** The index is only advised: adding it waits for the application's transactions, and may block them meanwhile. */
+    private void findIndex() {
+        indexed = dialect().hasQueueIndex(jdbc, name);
+        if (!indexed && !warnedOfIndex.getAndSet(true)) {
+            LOG.warn(
+                    "The outbox table {} has no index on its queues, so the rows of a full queue slow down those of all"
+                            + " others. Run {}. That needs no restart.",
+                    name,
+                    dialect().addQueueIndex(name));
+        }
     }
 
     /** Throws if rows cannot be added and parked. Changes nothing. */
@@ -233,7 +252,7 @@ final class OutboxTable {
         TransactionTemplate transaction = ownTransaction();
         transaction.setIsolationLevel(dialect.sessionIsolation());
         return Boolean.TRUE.equals(transaction.execute(status -> {
-            var restore = new Restore();
+            var restore = new Restore(dialect);
             TransactionSynchronizationManager.registerSynchronization(restore);
             jdbc.execute((ConnectionCallback<Boolean>) connection -> {
                 restore.connection = connection;
@@ -258,20 +277,41 @@ final class OutboxTable {
         return transaction;
     }
 
-    /** Gives a connection back to the pool as it was, or not at all. */
-    private static final class Restore implements TransactionSynchronization {
+    /**
+     * Gives a connection back to the pool as it was, or not at all. It ends the transaction while the timeouts still
+     * apply, and restores the settings before Spring ends the transaction again, at which a driver may switch sessions.
+     */
+    private final class Restore implements TransactionSynchronization {
+        private final OutboxDialect dialect;
+        private boolean committed;
         final List<OutboxDialect.Step> steps = new ArrayList<>();
 
         @Nullable
         Connection connection;
 
+        Restore(OutboxDialect dialect) {
+            this.dialect = dialect;
+        }
+
         @Override
-        public void afterCompletion(int status) {
+        public void beforeCommit(boolean readOnly) {
+            jdbc.execute((ConnectionCallback<Boolean>) used -> {
+                dialect.end(used, true);
+                return true;
+            });
+            committed = true;
+        }
+
+        @Override
+        public void beforeCompletion() {
             Connection used = connection;
             if (used == null) {
                 return;
             }
             try {
+                if (!committed) {
+                    dialect.end(used, false);
+                }
                 for (OutboxDialect.Step step : steps) {
                     step.run(used);
                 }
@@ -291,40 +331,93 @@ final class OutboxTable {
     }
 
     /**
-     * Locks up to {@code limit} of the oldest rows that no other relay holds and that can be sent now, and returns them
-     * in order. It looks only at the start of the table, so its cost does not grow with a backlog.
+     * Locks up to {@code limit} rows that no other relay holds and that can be sent now, and returns those of each queue
+     * in order. It looks only at the start of the table or of each queue, so its cost does not grow with a backlog.
      */
     List<OutboxRow> claim(int limit, Set<String> excludedQueues) {
-        Set<String> takenKeys = new HashSet<>();
-        Set<Long> takenRows = new HashSet<>();
-        while (takenKeys.size() + takenRows.size() < MAX_SKIPPED) {
-            List<Candidate> oldest = oldest(limit, excludedQueues, takenKeys, takenRows);
-            List<OutboxRow> rows = lockInOrder(oldest);
-            if (!rows.isEmpty() || oldest.size() < limit) {
+        if (!excludedQueues.isEmpty() && !indexed) {
+            findIndex();
+        }
+        boolean byQueue = !excludedQueues.isEmpty() && indexed;
+        if (byQueue) {
+            dialect().preferIndexOrder(jdbc);
+        }
+        var search = new Search(limit, excludedQueues);
+        while (search.takenKeys.size() + search.takenRows.size() < MAX_SKIPPED) {
+            List<Candidate> candidates = byQueue ? search.nextQueues() : search.oldest();
+            List<OutboxRow> rows = lockInOrder(candidates);
+            if (!rows.isEmpty() || candidates.isEmpty()) {
                 return rows;
             }
-            for (Candidate candidate : oldest) {
+            for (Candidate candidate : candidates) {
                 if (candidate.orderKey() == null) {
-                    takenRows.add(candidate.seq());
+                    search.takenRows.add(candidate.seq());
                 } else {
-                    takenKeys.add(candidate.orderKey());
+                    search.takenKeys.add(candidate.orderKey());
                 }
             }
         }
         return List.of();
     }
 
-    private record Candidate(long seq, @Nullable String orderKey) {}
+    private record Candidate(
+            long seq, String queue, @Nullable String orderKey) {}
 
-    /** One statement from the start of the table, so the first row of each order key has no committed predecessor. */
-    private List<Candidate> oldest(int limit, Set<String> excludedQueues, Set<String> takenKeys, Set<Long> takenRows) {
-        return jdbc.query(
-                "SELECT seq, order_key FROM " + name + " WHERE error IS NULL" + noneOf("queue", excludedQueues)
-                        + noneOf("order_key", takenKeys) + noneOf("seq", takenRows) + " ORDER BY seq LIMIT " + limit,
-                (result, number) -> new Candidate(result.getLong(1), result.getString(2)),
-                Stream.of(excludedQueues, takenKeys, takenRows)
-                        .flatMap(Set::stream)
-                        .toArray());
+    /**
+     * Finds the rows to lock. Those of a queue come from one statement that begins with its first row, so the first row
+     * of each order key has no committed predecessor.
+     */
+    private final class Search {
+        private final int limit;
+        private final Set<String> excludedQueues;
+        final Set<String> takenKeys = new HashSet<>();
+        final Set<Long> takenRows = new HashSet<>();
+
+        Search(int limit, Set<String> excludedQueues) {
+            this.limit = limit;
+            this.excludedQueues = excludedQueues;
+        }
+
+        /** Reads every older row of an excluded queue. */
+        List<Candidate> oldest() {
+            return select(noneOf("queue", excludedQueues), excludedQueues, "seq");
+        }
+
+        /** Reads at most {@code limit} rows of each excluded queue. */
+        List<Candidate> nextQueues() {
+            String start = lastServed;
+            List<Candidate> found = after(start);
+            if (found.isEmpty() && !start.isEmpty()) {
+                found = after("");
+            }
+            lastServed = found.isEmpty() ? "" : found.get(0).queue();
+            return found;
+        }
+
+        private List<Candidate> after(String start) {
+            String queue = start;
+            while (true) {
+                List<Candidate> page = select(" AND queue > ?", Set.of(queue), "queue, seq");
+                List<Candidate> found = page.stream()
+                        .filter(candidate -> !excludedQueues.contains(candidate.queue()))
+                        .toList();
+                if (!found.isEmpty() || page.size() < limit) {
+                    return found;
+                }
+                queue = page.get(limit - 1).queue();
+            }
+        }
+
+        private List<Candidate> select(String condition, Set<String> parameters, String order) {
+            return jdbc.query(
+                    "SELECT seq, queue, order_key FROM " + name + " WHERE error IS NULL" + condition
+                            + noneOf("order_key", takenKeys) + noneOf("seq", takenRows) + " ORDER BY " + order
+                            + " LIMIT " + limit,
+                    (result, number) -> new Candidate(result.getLong(1), result.getString(2), result.getString(3)),
+                    Stream.of(parameters, takenKeys, takenRows)
+                            .flatMap(Set::stream)
+                            .toArray());
+        }
     }
 
     private static String noneOf(String column, Set<?> values) {

@@ -8,5 +8,6 @@ CREATE TABLE IF NOT EXISTS raftqueue_outbox (
     payload      LONGBLOB NOT NULL,
     options      LONGTEXT NOT NULL,     -- headers and send options, as JSON
     created_at   DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
-    error        LONGTEXT               -- why the row is parked
+    error        LONGTEXT,              -- why the row is parked
+    INDEX (queue, seq)                  -- leads past the rows of a full queue
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;

@@ -8,5 +8,6 @@ CREATE TABLE IF NOT EXISTS raftqueue_outbox (
     payload      BYTEA NOT NULL,
     options      VARCHAR NOT NULL,      -- headers and send options, as JSON
     created_at   TIMESTAMP WITH TIME ZONE DEFAULT CURRENT_TIMESTAMP NOT NULL,
-    error        VARCHAR                -- why the row is parked
+    error        VARCHAR,               -- why the row is parked
+    UNIQUE (queue, seq)                 -- its index leads past the rows of a full queue
 );

@@ -1,6 +1,7 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.spring.MySqlServer.Product;
+import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +44,27 @@ class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
     @Override
     void anApplicationStartsWithoutThePrivilegeToCreateTheTable() {
         super.anApplicationStartsWithoutThePrivilegeToCreateTheTable();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aRelayLeavesEverySessionOfALoadBalancedConnectionAsItWas() throws SQLException {
+        super.aRelayLeavesEverySessionOfALoadBalancedConnectionAsItWas();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aLockWaitTimeoutIsNoProblemOfTheTable() throws SQLException {
+        super.aLockWaitTimeoutIsNoProblemOfTheTable();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aClaimDoesNotReadTheBacklogOfAnyQueue() {
+        super.aClaimDoesNotReadTheBacklogOfAnyQueue();
     }
 
     /** The statements recreate the table that the release created and filled on MariaDB. */

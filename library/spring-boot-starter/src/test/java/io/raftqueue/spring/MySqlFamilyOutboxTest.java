@@ -9,9 +9,11 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.MySqlServer.Product;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -76,6 +78,29 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     String settings() {
         return "SELECT CONCAT(@@wait_timeout, @@sql_safe_updates, "
                 + (product == Product.MARIADB ? "@@tx_isolation)" : "@@transaction_isolation)");
+    }
+
+    @Override
+    long rowsRead() {
+        return jdbc.query("SHOW SESSION STATUS LIKE 'Handler_read%'", (result, number) -> result.getLong(2)).stream()
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
+    @Override
+    String limitLockWaits() {
+        return "SET lock_wait_timeout = 1";
+    }
+
+    @Override
+    String lockTable() {
+        return "LOCK TABLES raftqueue_outbox WRITE";
+    }
+
+    @Override
+    void createReleasedTable() throws IOException {
+        jdbc.execute(
+                ReleasedStarterTest.recorded("2b8e069f", "outbox-mariadb.sql").get(0));
     }
 
     private void connectWith(String privileges) {
@@ -156,6 +181,67 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
         server.admin().execute("SET GLOBAL read_only = OFF");
         commit(() -> queues.sendOnCommit("orders", "accepted"));
         await().until(() -> payloads("orders").equals(List.of("accepted")));
+    }
+
+    /** As during a migration. Stops the relay, so that no later check comes before the first message. */
+    private QueueTemplate startWhileTheTableIsLocked() throws SQLException {
+        dataSource.setConnectionInitSql(limitLockWaits());
+        try (Connection migration = lockedTable()) {
+            var application = instance(List.of(StarterOnly.class));
+            application.getBean(JdbcOutbox.class).stop();
+            return application.getBean(QueueTemplate.class);
+        }
+    }
+
+    @Test
+    void theFirstMessageIsAcceptedAfterAStartupThatFoundTheTableLocked() throws SQLException {
+        createTable();
+        QueueTemplate queues = startWhileTheTableIsLocked();
+        assertThat(warnings()).contains("could not be checked");
+        commit(() -> queues.sendOnCommit("orders", "accepted"));
+        assertThat(rows("true")).isEqualTo(1);
+    }
+
+    @Test
+    void aTableThatCouldNotBeCheckedIsStillRefusedIfItHasNoTransactions() throws SQLException {
+        createTable();
+        server.admin().execute("ALTER TABLE raftqueue_outbox ENGINE = MyISAM");
+        QueueTemplate queues = startWhileTheTableIsLocked();
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "refused")))
+                .hasMessageContaining("ENGINE = InnoDB");
+    }
+
+    /** Connector/J keeps a session for each address, and picks one at random after every commit and rollback. */
+    @Test
+    void aRelayLeavesEverySessionOfALoadBalancedConnectionAsItWas() throws SQLException {
+        createTable();
+        String url = server.url(Product.MYSQL, "test")
+                .replaceFirst("//127.0.0.1:(\\d+)", "loadbalance://127.0.0.1:$1,localhost:$1");
+        try (Connection connection = new DriverManagerDataSource(url).getConnection()) {
+            var single = new SingleConnectionDataSource(connection, true);
+            var session = new JdbcTemplate(single);
+            connection.setAutoCommit(false);
+            String before = session.queryForObject(settings(), String.class);
+            var table = new OutboxTable(single, "raftqueue_outbox", Duration.ofMinutes(1));
+            Set<Long> sessions = new HashSet<>();
+            for (int i = 0; i < 50; i++) {
+                table.inTransaction(() -> {
+                    assertThat(session.queryForObject("SELECT @@wait_timeout", Long.class))
+                            .isEqualTo(60);
+                    return table.claim(1, Set.of()).isEmpty();
+                });
+                assertThatThrownBy(() -> table.inTransaction(() -> {
+                            table.insert("orders", PAYLOAD, NONE.key("rolled back"));
+                            throw new IllegalStateException("failed");
+                        }))
+                        .hasMessage("failed");
+                sessions.add(session.queryForObject("SELECT CONNECTION_ID()", Long.class));
+                assertThat(session.queryForObject(settings(), String.class)).isEqualTo(before);
+                assertThat(connection.getNetworkTimeout()).isZero();
+            }
+            assertThat(sessions).hasSize(2);
+            assertThat(rows("true")).isZero();
+        }
     }
 
     @Test

@@ -24,6 +24,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -95,6 +96,12 @@ class OutboxTest {
     /** Returns the URL of an empty database. */
     String emptyDatabase() {
         return "jdbc:h2:mem:" + UUID.randomUUID();
+    }
+
+    /** Creates the table as a release did, without rows. */
+    void createReleasedTable() throws IOException {
+        jdbc.execute(String.join("\n", ReleasedStarterTest.recorded("2b8e069f", "outbox.sql")));
+        jdbc.update("DELETE FROM raftqueue_outbox");
     }
 
     @BeforeEach
@@ -625,6 +632,56 @@ class OutboxTest {
         for (int i = 0; i < 8; i++) {
             assertThat(queue("small").take()).isEqualTo("m" + i);
         }
+    }
+
+    @Test
+    void aReleasedTableWorksAndItsMissingIndexIsReportedWithTheRemedy() throws IOException {
+        createReleasedTable();
+        try (var application = instance(List.of(StarterOnly.class), "raftqueue.queues.small.max-messages=1")) {
+            QueueTemplate queues = application.getBean(QueueTemplate.class);
+            commit(() -> IntStream.range(0, 150).forEach(i -> queues.sendOnCommit("small", "m" + i)));
+            commit(() -> queues.sendOnCommit("other", "passes"));
+            await().until(() -> payloads("other").size() == 1);
+            assertThat(warnings()).containsOnlyOnce("has no index");
+            assertThat(health(application)).startsWith("UP");
+        }
+        jdbc.execute(advisedStatement());
+        start();
+        assertThat(warnings()).doesNotContain("has no index");
+    }
+
+    /** Returns the statement that the last instance has asked for. */
+    String advisedStatement() {
+        assertThat(warnings()).contains("has no index");
+        return warnings().replaceFirst("(?s).*has no index.*? Run (.*?)\\. That.*", "$1");
+    }
+
+    @Test
+    void theOtherQueuesTakeTurnsAndKeepTheirOrderWhileOneIsHeldUp() {
+        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
+        table.prepare(true);
+        commit(() -> {
+            for (String queue : List.of("held", "busy", "mails")) {
+                for (int i = 0; i < 6; i++) {
+                    table.insert(
+                            queue,
+                            new EncodedPayload(new byte[] {'x'}, "text/plain"),
+                            NONE.key(queue + i).group("g"));
+                }
+            }
+        });
+        List<String> sent = new ArrayList<>();
+        for (int round = 0; round < 10; round++) {
+            table.inTransaction(() -> {
+                for (OutboxRow row : table.claim(2, Set.of("held"))) {
+                    sent.add(row.id());
+                    table.delete(List.of(row));
+                }
+                return true;
+            });
+        }
+        assertThat(String.join(" ", sent))
+                .isEqualTo("busy0 busy1 mails0 mails1 busy2 busy3 mails2 mails3 busy4 busy5 mails4 mails5");
     }
 
     /** Otherwise a backlog that is spread over many queues takes a round trip for each row. */

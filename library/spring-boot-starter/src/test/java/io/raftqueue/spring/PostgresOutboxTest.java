@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Postgres;
 import io.raftqueue.spring.Applications.StarterOnly;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,6 +47,34 @@ class PostgresOutboxTest extends ServerOutboxTest {
     @Override
     String settings() {
         return "SELECT current_setting('transaction_isolation') || current_setting('idle_in_transaction_session_timeout')";
+    }
+
+    @Override
+    long rowsRead() {
+        return jdbc.queryForObject(
+                "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'raftqueue_outbox'",
+                Long.class);
+    }
+
+    @Override
+    String limitLockWaits() {
+        return "SET lock_timeout = '100ms'";
+    }
+
+    @Override
+    String lockTable() {
+        return "LOCK TABLE raftqueue_outbox";
+    }
+
+    /** The recordings are those of H2, which shares its script with PostgreSQL. */
+    @Override
+    void createReleasedTable() throws IOException {
+        jdbc.execute(String.join("\n", ReleasedStarterTest.recorded("2b8e069f", "outbox.sql"))
+                .toLowerCase(Locale.ROOT)
+                .replaceFirst("(?s).*?create memory table(.*?;.*?;).*", "create table$1")
+                .replace("\"public\".", "")
+                .replace(" restart with 12", "")
+                .replace("binary varying", "bytea"));
     }
 
     private static JdbcTemplate admin() {

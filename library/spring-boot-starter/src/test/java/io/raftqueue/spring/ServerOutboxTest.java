@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.EncodedPayload;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -28,6 +30,23 @@ abstract class ServerOutboxTest extends OutboxTest {
 
     /** Returns a query for one text with the settings that the relay changes, as a transaction sees them. */
     abstract String settings();
+
+    /** Returns a count that grows with each row that the current transaction reads. */
+    abstract long rowsRead();
+
+    /** Returns a statement that makes a session give up soon on a locked table. */
+    abstract String limitLockWaits();
+
+    /** Returns a statement that locks the whole outbox table. */
+    abstract String lockTable();
+
+    /** Keeps the table locked until it is closed. */
+    Connection lockedTable() throws SQLException {
+        Connection connection = new DriverManagerDataSource(dataSource.getJdbcUrl()).getConnection();
+        connection.setAutoCommit(false);
+        OutboxDialect.execute(connection, lockTable());
+        return connection;
+    }
 
     OutboxTable table(Duration idleTimeout) {
         return new OutboxTable(dataSource, "raftqueue_outbox", idleTimeout);
@@ -113,6 +132,57 @@ abstract class ServerOutboxTest extends OutboxTest {
             });
             assertThat(rows("queue = 'orders'")).isZero();
             assertThat(jdbc.update("DELETE FROM raftqueue_outbox")).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aLockWaitTimeoutIsNoProblemOfTheTable() throws SQLException {
+        dataSource.setConnectionInitSql(limitLockWaits());
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.prepare(true);
+        var monitor = new OutboxMonitor(table);
+        try (Connection migration = lockedTable()) {
+            assertThatThrownBy(monitor::check).isInstanceOf(DataAccessException.class);
+        }
+        assertThat(monitor.problem()).isNull();
+        assertThat(monitor.allowsRelay()).isTrue();
+    }
+
+    @Test
+    void aClaimDoesNotReadTheBacklogOfAnyQueue() {
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.prepare(true);
+        assertClaimsReadNoBacklog(table);
+    }
+
+    @Test
+    void anIndexThatIsAddedToAReleasedTableIsUsedWithoutARestart() throws IOException {
+        createReleasedTable();
+        instance(List.of(StarterOnly.class)).close();
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.inTransaction(() -> table.claim(10, Set.of("full")).isEmpty());
+        jdbc.execute(advisedStatement());
+        assertClaimsReadNoBacklog(table);
+    }
+
+    /** The queues with a backlog come first in the table, and before and after the others by name. */
+    private void assertClaimsReadNoBacklog(OutboxTable table) {
+        List.of("a-full", "busy", "z-full").forEach(queue -> table.insert(queue, PAYLOAD, NONE.key("old")));
+        String columns = "id, queue, content_type, payload, options";
+        for (int i = 0; i < 11; i++) {
+            jdbc.update("INSERT INTO raftqueue_outbox (" + columns + ") SELECT " + columns + " FROM raftqueue_outbox");
+        }
+        table.insert("mails", PAYLOAD, NONE.key("new"));
+        for (Set<String> heldUp : List.of(Set.of("a-full", "z-full"), Set.of("a-full", "busy", "z-full"))) {
+            for (int round = 0; round < 3; round++) {
+                table.inTransaction(() -> {
+                    long before = rowsRead();
+                    List<OutboxRow> claimed = table.claim(10, heldUp);
+                    assertThat(rowsRead() - before).as("rows read").isBetween(1L, 500L);
+                    assertThat(claimed).isNotEmpty().noneMatch(row -> heldUp.contains(row.queue()));
+                    return true;
+                });
+            }
         }
     }
 
