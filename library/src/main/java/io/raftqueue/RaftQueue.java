@@ -477,6 +477,9 @@ public interface RaftQueue<T> extends AutoCloseable {
      * {@code future.get(50, MILLISECONDS)} that times out does not cancel, so the next message would go to an abandoned
      * future. Cancelling a dependent future, such as one returned by {@code thenApply}, has no effect either.
      * {@code future.orTimeout(50, MILLISECONDS)} does cancel.
+     *
+     * <p>If {@code cancel} returns false, the future has the message, and keeps it. Kotlin's {@code await} ignores that
+     * result, so a coroutine that may be cancelled must use {@link #leaseAsync(Duration)}, and release a late delivery.
      */
     CompletableFuture<@Nullable T> pollAsync();
 
