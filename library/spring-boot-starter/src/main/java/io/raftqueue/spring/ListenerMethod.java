@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.micrometer.observation.Observation;
 import io.raftqueue.CodecException;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
@@ -7,6 +8,7 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.spi.FailureScope;
 import io.raftqueue.internal.text.ErrorText;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -112,9 +114,11 @@ record ListenerMethod(
     }
 
     private void handle(Delivery<?> delivery) throws Exception {
-        observations
-                .listener(queue.name(), name, () -> headers(delivery))
-                .<Exception>observeChecked(() -> invoke(parameter.view().of(delivery)));
+        Observation observation = observations.listener(queue.name(), name, () -> headers(delivery));
+        if (delivery instanceof FailureScope failure) {
+            failure.reportFailureIn(observation::openScope);
+        }
+        observation.<Exception>observeChecked(() -> invoke(parameter.view().of(delivery)));
     }
 
     /** The messages of a batch have different traces, so the batch starts its own. */

@@ -11,6 +11,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.client.RemoteReplica;
+import io.raftqueue.internal.spi.TraceControl;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The client implementation: a {@link ClientNode}, whose backend sends requests to remote servers. */
-public final class ConnectedClient implements RaftQueueClient {
+public final class ConnectedClient implements RaftQueueClient, TraceControl {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     private final ClientNode node;
@@ -49,6 +50,11 @@ public final class ConnectedClient implements RaftQueueClient {
     /** See {@link ReplicatedNode#tracing}. */
     public void tracing(Tracing tracing) {
         node.tracing(tracing);
+    }
+
+    @Override
+    public void defaultTracing(Tracing tracing) {
+        node.defaultTracing(tracing);
     }
 
     @Override

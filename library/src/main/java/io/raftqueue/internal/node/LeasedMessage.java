@@ -6,15 +6,18 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
+import io.raftqueue.internal.spi.FailureScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <T> the payload type
  */
-final class LeasedMessage<T> implements LeasedDelivery<T> {
+final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedMessage.class);
 
     private final Leases<T> leases;
@@ -52,6 +55,9 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @GuardedBy("this")
     private @Nullable Message<T> message;
+
+    /** Opens the scope for the report of a failure; null for the message's trace. Only the handler's thread uses it. */
+    private @Nullable Supplier<@Nullable AutoCloseable> failureScope;
 
     LeasedMessage(Leases<T> leases, FetchedMessage fetched) {
         this.leases = leases;
@@ -115,6 +121,34 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     @Override
     public @Nullable Attempt<T> lastAttempt() {
         return lastAttempt;
+    }
+
+    @Override
+    public <R> R handleInTrace(Supplier<R> handler) {
+        failureScope = () -> null; // the trace is still open then
+        return leases.node.traces.within(this::openTrace, handler);
+    }
+
+    @Override
+    public void reportFailureIn(Supplier<@Nullable AutoCloseable> scope) {
+        failureScope = scope;
+    }
+
+    @Override
+    public void reportInTrace(Runnable report) {
+        Supplier<@Nullable AutoCloseable> scope = failureScope;
+        if (scope == null) {
+            scope = this::openTrace;
+        }
+        boolean unused = leases.node.traces.within(scope, () -> {
+            report.run();
+            return true;
+        });
+    }
+
+    private @Nullable AutoCloseable openTrace() {
+        MessageBody body = fetched.body(); // avoids decoding, which the handler may not want
+        return body == null ? null : leases.node.traces.open(body.headers());
     }
 
     /** Returns the identifier of this delivery in the state machine. */

@@ -64,7 +64,7 @@ final class Payloads<T> {
                     .removeIf(name -> ReservedHeaders.OPTIONS.contains(name) && !name.equals(ReservedHeaders.GROUP));
         }
         headers.putAll(options.headers());
-        traces.addTo(headers, options.key() != null);
+        boolean traced = traces.addTo(headers, options.key() != null);
         if (options.group() != null) {
             headers.put(ReservedHeaders.GROUP, options.group());
         }
@@ -76,6 +76,10 @@ final class Payloads<T> {
         }
         var message = new MessageBody(
                 encoded.bytes(), encoded.contentType(), headers, clock.currentTimeMillis(), options.key());
+        if (traced && message.exceedsMetadataLimit()) { // tracing must not fail a send
+            headers.keySet().removeIf(MessageBody::isTraceHeader);
+            message = message.withHeaders(headers);
+        }
         limits.check(message, number);
         return message;
     }

@@ -48,6 +48,7 @@ import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.TraceControl;
 import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
@@ -80,7 +81,7 @@ import org.jspecify.annotations.Nullable;
  * Owns the queue handles, waiting callers, listeners and callback threads. Subclasses add status and administration.
  */
 public abstract class ReplicatedNode
-        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings {
+        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings, TraceControl {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -178,6 +179,11 @@ public abstract class ReplicatedNode
     /** Enables trace propagation. Must be called before any queue or worker is created. */
     public void tracing(Tracing tracing) {
         traces.enable(tracing);
+    }
+
+    @Override
+    public void defaultTracing(Tracing tracing) {
+        traces.enableByDefault(tracing);
     }
 
     /** Runs {@code action} during {@link #close()}, after the workers have drained and before the backend closes. */

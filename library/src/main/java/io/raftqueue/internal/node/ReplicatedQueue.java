@@ -466,7 +466,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public Worker subscribe(WorkerOptions options, Handler<T> handler) {
-        return subscribe(options, Work.oneByOne(node.traces.around(handler)));
+        return subscribe(options, Work.oneByOne(handler));
     }
 
     @Override
@@ -475,7 +475,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     Worker subscribeUntilIdle(WorkerOptions options, Handler<T> handler) {
-        return subscribe(options, Work.oneByOne(node.traces.around(handler)).pausingWhenIdle());
+        return subscribe(options, Work.oneByOne(handler).pausingWhenIdle());
     }
 
     private Worker subscribe(WorkerOptions options, Work<T> work) {

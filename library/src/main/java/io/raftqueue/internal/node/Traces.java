@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.Handler;
 import io.raftqueue.Tracing;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.MessageBody;
@@ -8,8 +7,8 @@ import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +21,7 @@ final class Traces {
     private final Clock clock;
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private volatile @Nullable Tracing tracing;
+    private volatile @Nullable Tracing byDefault;
 
     /**
      * @param keysIgnoreTraces false while a retry with an idempotency key must have identical headers, as in earlier
@@ -36,55 +36,59 @@ final class Traces {
         tracing = hooks;
     }
 
-    /** Adds the headers of the current trace, unless the sender has set any. */
-    void addTo(Map<String, String> headers, boolean keyed) {
-        Tracing hooks = tracing;
+    void enableByDefault(Tracing hooks) {
+        byDefault = hooks;
+    }
+
+    private @Nullable Tracing hooks() {
+        Tracing own = tracing;
+        return own != null ? own : byDefault;
+    }
+
+    /** Adds the headers of the current trace, unless the sender has set any. Returns false if it has added none. */
+    boolean addTo(Map<String, String> headers, boolean keyed) {
+        Tracing hooks = hooks();
         if (hooks == null
                 || headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
                 || (keyed && !keysIgnoreTraces.getAsBoolean())) {
-            return;
+            return false;
         }
         Map<String, String> current = new LinkedHashMap<>();
         try {
             hooks.current().accept(current);
         } catch (Throwable e) {
             logFailure("a message is sent without its trace", e);
-            return;
+            return false;
         }
         current.forEach((name, value) -> {
             if (value != null && MessageBody.isTraceHeader(name)) {
                 headers.put(name, value);
             }
         });
+        return !current.isEmpty();
     }
 
-    /** Wraps a handler so that it runs in the trace context of its message. */
-    <T> Handler<T> around(Handler<T> handler) {
-        Objects.requireNonNull(handler, "handler");
-        Tracing hooks = tracing;
-        if (hooks == null) {
-            return handler;
-        }
-        return delivery -> {
-            MessageBody body =
-                    ((LeasedMessage<T>) delivery).fetched.body(); // avoids decoding, which the handler may not want
-            AutoCloseable scope = body == null ? null : open(hooks, body.headers());
-            try {
-                handler.handle(delivery);
-            } finally {
-                close(scope);
-            }
-        };
+    /** Makes the trace in these headers current. Returns null if they have none, or if traces are not propagated. */
+    @Nullable
+    AutoCloseable open(Map<String, String> headers) {
+        Tracing hooks = hooks();
+        return hooks != null && headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
+                ? hooks.open().apply(headers)
+                : null;
     }
 
-    private @Nullable AutoCloseable open(Tracing hooks, Map<String, String> headers) {
+    /** Runs work in a scope, or without it if it cannot be opened. */
+    <R> R within(Supplier<@Nullable AutoCloseable> opener, Supplier<R> work) {
+        AutoCloseable scope = null;
         try {
-            return headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
-                    ? hooks.open().apply(headers)
-                    : null;
+            scope = opener.get();
         } catch (Throwable e) {
             logFailure("a handler runs outside the trace of its message", e);
-            return null;
+        }
+        try {
+            return work.get();
+        } finally {
+            close(scope);
         }
     }
 

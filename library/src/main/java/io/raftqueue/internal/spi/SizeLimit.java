@@ -17,4 +17,9 @@ public enum SizeLimit {
         }
         return message.exceedsMetadataLimit() ? METADATA : null;
     }
+
+    /** Whether a content type and headers of this many characters are within {@link #METADATA}. */
+    public static boolean allowsMetadata(long length) {
+        return length <= MessageBody.MAX_METADATA_LENGTH;
+    }
 }

@@ -17,8 +17,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 class TracesTest extends SingleNodeTestBase {
     private static final String ONE = "0af7651916cd43dd8448eb211c80319c";
     private static final String OTHER = "1af7651916cd43dd8448eb211c80319c";
+    private static final String NONE = "0".repeat(32);
     private static final TextMapGetter<Map<String, String>> GETTER = new TextMapGetter<>() {
         @Override
         public Iterable<String> keys(Map<String, String> headers) {
@@ -81,9 +84,52 @@ class TracesTest extends SingleNodeTestBase {
             queue.send("without");
             await().until(() -> traces.size() == 2 && worker.running() == 0);
         }
-        assertThat(traces).containsExactly(ONE, "0".repeat(32));
+        assertThat(traces).containsExactly(ONE, NONE);
         assertThat(mails.poll(1, Duration.ofSeconds(9)).get(0).headers())
                 .containsEntry("traceparent", "00-" + ONE + "-b7ad6b7169203331-01");
+    }
+
+    @Test
+    void aFailureIsReportedInTheTraceOfItsMessage() {
+        List<String> traces = new CopyOnWriteArrayList<>();
+        WorkerOptions options = WorkerOptions.of(1)
+                .backoff((deliveries, cause) -> {
+                    traces.add("backoff " + current());
+                    return Duration.ofHours(1);
+                })
+                .onFailure(failure -> traces.add("report " + current()));
+        inTrace(ONE, () -> queue.send("a"));
+        queue.send("without");
+        try (Worker worker = queue.subscribe(options, delivery -> {
+            throw new IllegalStateException("declined");
+        })) {
+            await().until(() -> traces.size() == 4 && worker.running() == 0);
+        }
+        assertThat(traces).containsExactly("backoff " + ONE, "report " + ONE, "backoff " + NONE, "report " + NONE);
+    }
+
+    @Test
+    void theFailureOfABatchIsReportedInTheTraceOfEachMessage() {
+        List<String> traces = new CopyOnWriteArrayList<>();
+        WorkerOptions options = WorkerOptions.of(1)
+                .backoff((deliveries, cause) -> Duration.ofHours(1))
+                .onFailure(failure -> traces.add(current()));
+        inTrace(ONE, () -> queue.send("a"));
+        queue.send("without");
+        inTrace(OTHER, () -> queue.send("b"));
+        try (Worker worker = queue.subscribe(options, 3, Duration.ofMinutes(1), batch -> {
+            throw new IllegalStateException("declined");
+        })) {
+            await().until(() -> traces.size() == 3 && worker.running() == 0);
+        }
+        assertThat(traces).containsExactly(ONE, NONE, OTHER);
+    }
+
+    @Test
+    void aMessageWithoutRoomForItsTraceIsSentWithoutIt() {
+        String filling = "x".repeat(MessageBody.MAX_METADATA_LENGTH - 50);
+        inTrace(ONE, () -> queue.send("a", SendOptions.none().header("large", filling)));
+        assertThat(queue.peek().headers()).containsOnlyKeys("large");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -31,6 +32,7 @@ import io.raftqueue.internal.text.Name;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -78,8 +80,9 @@ public final class CommentRoutes {
         } catch (IOException e) {
             throw Problem.MALFORMED.reject("the body is not a comment: " + Json.errorMessage(e));
         }
+        SendOptions options = SendJson.trace(call, node, 1, false).addTo(SendOptions.none(), Response.JSON, Map.of());
         return NumberedRequest.of(call, node, queue.withTimeout(timeout))
-                .sendAsync(SendJson.message(comment.toJson(), Response.JSON))
+                .sendAsync(SendJson.message(comment.toJson(), Response.JSON), options)
                 .thenApply(id -> ReadAsHeader.comment(comment.dropped())
                         .addTo(Response.empty(201).with("Message-Id", Long.toString(id))));
     }

@@ -7,12 +7,15 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -171,15 +174,29 @@ public final class SendJson {
         }
     }
 
+    /**
+     * Returns the trace of a request with this many messages.
+     *
+     * @param compared whether a retry is compared with the first attempt. While older members run, its trace may count
+     */
+    static RequestTrace trace(Call call, RaftNode node, int messages, boolean compared) {
+        RawQueues raw = compared ? NodeInternals.of(node).rawQueues() : null;
+        return raw == null || raw.isSupported() ? RequestTrace.of(call::headers, messages) : RequestTrace.NONE;
+    }
+
     /** Checks that the client may send to every queue, and returns the callback that adds the messages. */
     static Consumer<Sends> permitted(Call call, RaftNode node, List<Outgoing> outgoing) {
         outgoing.forEach(item -> Operation.SEND.authorize(call.principal()::check, String.valueOf(item.queue()), null));
+        RequestTrace trace = trace(call, node, outgoing.size(), true);
         return sends -> {
             for (Outgoing item : outgoing) {
                 sends.send(
                         node.queue(Uri.queueName(String.valueOf(item.queue())), PayloadCodec.raw()),
                         item.message(),
-                        item.options());
+                        trace.addTo(
+                                item.options(),
+                                item.message().contentType(),
+                                item.message().headers()));
             }
         };
     }

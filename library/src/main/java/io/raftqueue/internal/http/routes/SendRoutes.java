@@ -12,6 +12,7 @@ import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
@@ -29,6 +30,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -68,10 +70,14 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         RaftQueue<EncodedMessage> queue = RequestViews.of(node).withInlineCallbacks(queues.queue(call, timeout));
         boolean named = options.name() != null;
         boolean withStatus = named || (options.key() != null && reportsDuplicates());
-        BiFunction<EncodedMessage, SendOptions, CompletableFuture<SendResult>> send = withStatus
-                ? queue::submitAsync
-                : (message, reading) -> queue.sendAsync(message, reading)
-                        .thenApply(id -> new SendResult(id, SendResult.Status.STORED, 0, 0));
+        RequestTrace trace = SendJson.trace(call, node, 1, options.key() != null);
+        BiFunction<EncodedMessage, SendOptions, CompletableFuture<SendResult>> send = (message, reading) -> {
+            SendOptions traced = trace.addTo(reading, message.contentType(), message.headers());
+            return withStatus
+                    ? queue.submitAsync(message, traced)
+                    : queue.sendAsync(message, traced)
+                            .thenApply(id -> new SendResult(id, SendResult.Status.STORED, 0, 0));
+        };
         CompletableFuture<SendResult> sent = send.apply(SendJson.message(call.body(), contentType), options);
         return (options.key() == null ? sent : orOtherReadings(sent, call, send, contentType, options))
                 .thenApply(result -> {
@@ -123,11 +129,14 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         }
         ReadAsHeader readAs = batch.readAs();
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        RequestTrace trace = SendJson.trace(call, node, batch.size(), !batch.hasOnlyPayloads());
+        Function<EncodedMessage, SendOptions> options =
+                message -> trace.addTo(batch.options(), message.contentType(), message.headers());
         if (!listResults && (batch.hasOnlyPayloads() || !reportsDuplicates())) {
-            return queue.sendAllAsync(batch, message -> batch.options())
+            return queue.sendAllAsync(batch, options)
                     .thenApply(ids -> readAs.addTo(Response.json(201, QueueRoutes.ids(ids))));
         }
-        CompletableFuture<List<SendResult>> sent = queue.submitAllAsync(batch, message -> batch.options());
+        CompletableFuture<List<SendResult>> sent = queue.submitAllAsync(batch, options);
         boolean withResults = listResults || batch.hasNames(); // the callback must not keep the body in memory
         return sent.thenApply(results -> readAs.addTo(response(results, withResults)));
     }

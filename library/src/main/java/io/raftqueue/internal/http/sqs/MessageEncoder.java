@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.spi.SizeLimit;
@@ -36,12 +37,16 @@ final class MessageEncoder {
     private final boolean fifo;
     private final int maxPayloadBytes;
     private final @Nullable String requestTrace;
+    private final RequestTrace w3cTrace;
 
     /**
      * @param maxPayloadBytes the node's limit, which may be below the queue's
      * @param requestTrace the trace header for messages that have none of their own, or null
+     * @param w3cTrace becomes attributes, where SQS consumers expect it too
      */
-    MessageEncoder(ReplicatedQueueStats queue, int maxPayloadBytes, @Nullable String requestTrace) {
+    MessageEncoder(
+            ReplicatedQueueStats queue, int maxPayloadBytes, @Nullable String requestTrace, RequestTrace w3cTrace) {
+        this.w3cTrace = w3cTrace;
         this.requestTrace = requestTrace;
         this.maxPayloadBytes = maxPayloadBytes;
         this.queue = queue;
@@ -100,6 +105,13 @@ final class MessageEncoder {
             headers.put(ReservedHeaders.REQUEST_TRACE, requestTrace);
             MessageBody traced = body.withHeaders(headers);
             body = SizeLimit.exceededBy(traced, maxPayloadBytes) == null ? traced : body;
+        }
+        Map<String, String> w3c = w3cTrace.headersFor(
+                body.headers(), contentType.length(), MessageAttribute.MAX_COUNT - attributes.size());
+        if (!w3c.isEmpty()) {
+            var all = new HashMap<>(body.headers());
+            all.putAll(w3c);
+            body = body.withHeaders(all);
         }
         return new Encoded(
                 new OutgoingMessage(body, delayMillis(entry), -1),

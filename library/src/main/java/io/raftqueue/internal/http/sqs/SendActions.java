@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.sqs.MessageEncoder.Encoded;
@@ -17,7 +18,7 @@ final class SendActions {
 
     static CompletableFuture<Response> send(SqsRequest request) {
         return request.withQueue(request.queue(), queue -> {
-            Encoded encoded = encoder(request, queue).encode(request.parameters());
+            Encoded encoded = encoder(request, queue, 1).encode(request.parameters());
             return request.respond(
                     request.queues().send(queue.name(), List.of(encoded.message()), invocationId(request.call())),
                     ids -> result(request.latest(queue), encoded, ids.get(0)));
@@ -33,7 +34,7 @@ final class SendActions {
                 throw SqsError.BATCH_TOO_LONG.exception("Batch requests cannot be longer than "
                         + MessageEncoder.MAX_BYTES + " bytes. You have sent " + bytes + " bytes.");
             }
-            MessageEncoder encoder = encoder(request, queue);
+            MessageEncoder encoder = encoder(request, queue, batch.entries().size());
             encoder.checkBatch(batch.entries());
             List<Batch.Entry<Encoded>> valid = batch.parse(encoder::encode);
             if (valid.isEmpty()) {
@@ -51,7 +52,7 @@ final class SendActions {
         });
     }
 
-    private static MessageEncoder encoder(SqsRequest request, ReplicatedQueueStats queue) {
+    private static MessageEncoder encoder(SqsRequest request, ReplicatedQueueStats queue, int messages) {
         String trace = request.call().header("X-Amzn-Trace-Id");
         // An older member would count the header as content, and disagree on whether a send is a retry.
         boolean traced = trace != null
@@ -59,7 +60,11 @@ final class SendActions {
                 && trace.length() <= MAX_TRACE_LENGTH
                 && Text.isXml(trace)
                 && request.hasLevel8();
-        return new MessageEncoder(queue, request.queues().maxMessageBytes(), traced ? trace : null);
+        return new MessageEncoder(
+                queue,
+                request.queues().maxMessageBytes(),
+                traced ? trace : null,
+                RequestTrace.of(request.call()::headers, messages));
     }
 
     private static Struct result(ReplicatedQueueStats queue, Encoded encoded, long id) {

@@ -99,7 +99,7 @@ final class HandlerFailures {
     /** Listeners and the methods of users' exceptions may throw anything, including checked exceptions. */
     private static void guarded(LeasedDelivery<?> delivery, Runnable report) {
         try {
-            report.run();
+            delivery.reportInTrace(report);
         } catch (Throwable e) {
             LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
         }

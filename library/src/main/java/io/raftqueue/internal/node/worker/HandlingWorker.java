@@ -419,7 +419,7 @@ final class HandlingWorker<T> implements Worker {
             Invocation<LeasedDelivery<T>> invocation =
                     ask((machine, now) -> onTaskStarted(task, context, now)).orElse(null);
             while (invocation != null) {
-                invocation = finish(task, context, invocation, handle(context, invocation), libraryThread);
+                invocation = finish(task, context, invocation, handleInTrace(context, invocation), libraryThread);
             }
         } catch (VirtualMachineError e) {
             context.ended = true; // before the recovery can look
@@ -440,6 +440,13 @@ final class HandlingWorker<T> implements Worker {
             }
             return Optional.ofNullable(invocation);
         }
+    }
+
+    /** The messages of a batch have different traces. */
+    private Settlement handleInTrace(HandlerContext context, Invocation<LeasedDelivery<T>> invocation) {
+        return work.maxBatchSize() == 1
+                ? invocation.messages.get(0).handleInTrace(() -> handle(context, invocation))
+                : handle(context, invocation);
     }
 
     /** Runs the handler, and returns what to do with the messages that it did not settle. Never throws. */

@@ -4,6 +4,7 @@ import io.raftqueue.Delivery;
 import io.raftqueue.Settlement;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,12 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
      * @param done completes with the stale deliveries; fails if none was settled or the outcome is unknown
      */
     record Attempt<T>(Settlement settlement, CompletableFuture<List<LeasedDelivery<T>>> done) {}
+
+    /** Runs a handler of only this message, and the report of its failure, in the trace of the message. */
+    <R> R handleInTrace(Supplier<R> handler);
+
+    /** Reports a failure in the trace of this message, also if its handler had a batch. Call it on the handler's thread. */
+    void reportInTrace(Runnable report);
 
     /** The last attempt to settle it, unless that was an ack with sends. */
     @Nullable

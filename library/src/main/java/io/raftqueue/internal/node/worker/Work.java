@@ -26,6 +26,7 @@ public record Work<T>(int maxBatchSize, long fillNanos, boolean pausesWhenIdle, 
     }
 
     public static <T> Work<T> oneByOne(Handler<T> handler) {
+        Objects.requireNonNull(handler, "handler");
         return new Work<>(1, 0, false, (source, messages) -> handler.handle(messages.get(0)));
     }
 

@@ -9,6 +9,7 @@ import io.raftqueue.internal.access.Token;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.auth.RequestHead;
 import io.raftqueue.internal.http.json.Json;
@@ -140,7 +141,7 @@ public final class SqsFuzzTargets {
     }
 
     private static FuzzTarget requests(Function<byte[], Struct> reader, String... seeds) {
-        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES, null);
+        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES, null, RequestTrace.NONE);
         return target(
                 input -> {
                     Struct request = reader.apply(input);
