@@ -146,6 +146,7 @@ class NamesTest {
     void everyPropertyIsRead() throws Exception {
         String known = String.join("\n", SOURCES.values())
                 + Files.readString(Page.ROOT.resolve("pom.xml"))
+                + Files.readString(Page.ROOT.resolve("library/pom.xml"))
                 + " jdk.serialFilter logback.configurationFile java.rmi.server.hostname";
         Map<String, String> properties = matches(PROPERTIES, Page.all());
         properties.keySet().removeIf(name -> name.startsWith("com.sun.management.") || known.contains(name));
