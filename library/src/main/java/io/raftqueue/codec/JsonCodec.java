@@ -11,7 +11,12 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.lang.reflect.Type;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +43,12 @@ import org.jspecify.annotations.Nullable;
 public final class JsonCodec<T> implements PayloadCodec<T> {
     private static final String CONTENT_TYPE = "application/json";
 
+    private record Defaults(ObjectMapper mapper, Map<Type, JsonCodec<?>> codecs) {}
+
+    /** By the loader of the modules. They refer to it, so only a soft reference lets an undeployed application go. */
+    private static final Map<@Nullable ClassLoader, SoftReference<Defaults>> DEFAULTS =
+            Collections.synchronizedMap(new WeakHashMap<>());
+
     private final JsonWriters writers;
     private final ObjectReader reader;
 
@@ -47,9 +58,9 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         this.writers = new JsonWriters(mapper, type, this::read);
     }
 
-    /** Returns a codec for a class, using the default mapper. */
+    /** Returns a codec for a class, using the default mapper. Such codecs are cached, so repeating the call is cheap. */
     public static <T> JsonCodec<T> of(Class<T> type) {
-        return new JsonCodec<>(defaultMapper(type.getClassLoader()), type);
+        return withDefaultMapper(type.getClassLoader(), type);
     }
 
     /**
@@ -57,7 +68,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
      * mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type) {
-        return new JsonCodec<>(defaultMapper(type.getClass().getClassLoader()), type.getType());
+        return withDefaultMapper(type.getClass().getClassLoader(), type.getType());
     }
 
     /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
@@ -72,8 +83,25 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType());
     }
 
-    private static ObjectMapper defaultMapper(@Nullable ClassLoader loader) {
+    @SuppressWarnings("unchecked") // the key is the payload type
+    private static <T> JsonCodec<T> withDefaultMapper(@Nullable ClassLoader fallback, Type type) {
         ClassLoader context = Thread.currentThread().getContextClassLoader();
+        ClassLoader loader = context != null ? context : fallback;
+        SoftReference<Defaults> cached = DEFAULTS.get(loader);
+        Defaults defaults = cached == null ? null : cached.get();
+        if (defaults == null) {
+            defaults = new Defaults(defaultMapper(loader), new ConcurrentHashMap<>());
+            DEFAULTS.put(loader, new SoftReference<>(defaults));
+        }
+        JsonCodec<?> codec = defaults.codecs().get(type);
+        if (codec == null) { // not computeIfAbsent: a module may ask for another codec meanwhile
+            codec = new JsonCodec<>(defaults.mapper(), type);
+            defaults.codecs().put(type, codec);
+        }
+        return (JsonCodec<T>) codec;
+    }
+
+    private static ObjectMapper defaultMapper(@Nullable ClassLoader loader) {
         // Message size is already limited, and by default Jackson writes longer strings and numbers than it will read.
         var constraints = StreamReadConstraints.builder()
                 .maxStringLength(Integer.MAX_VALUE)
@@ -81,7 +109,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
                 .build();
         return JsonMapper.builder(
                         JsonFactory.builder().streamReadConstraints(constraints).build())
-                .addModules(ObjectMapper.findModules(context != null ? context : loader))
+                .addModules(ObjectMapper.findModules(loader))
                 .addModule(Jackson3Guard.module())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -14,12 +14,15 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import java.math.BigInteger;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -75,6 +78,25 @@ class JsonCodecTest {
     record Circle(int radius) implements Shape {}
 
     record Times(OffsetDateTime offset, ZonedDateTime zoned) {}
+
+    /** Building one takes a hundred times as long as a send, and programs ask for their queue at every send. */
+    @Test
+    void defaultCodecsAreShared() {
+        assertThat(JsonCodec.of(Circle.class)).isSameAs(JsonCodec.of(Circle.class));
+        assertThat(JsonCodec.of(new TypeReference<List<Circle>>() {}))
+                .isSameAs(JsonCodec.of(new TypeReference<List<Circle>>() {}));
+    }
+
+    @Test
+    void anotherContextClassLoaderGetsItsOwnModules() throws Exception {
+        var codec = new FutureTask<>(() -> JsonCodec.of(Circle.class));
+        try (var loader = new URLClassLoader(new URL[0])) {
+            var thread = new Thread(codec);
+            thread.setContextClassLoader(loader);
+            thread.start();
+            assertThat(codec.get()).isNotSameAs(JsonCodec.of(Circle.class));
+        }
+    }
 
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
