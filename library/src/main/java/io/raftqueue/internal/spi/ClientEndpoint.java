@@ -9,7 +9,7 @@ public interface ClientEndpoint {
     /** Starts rejecting forged put-backs. Call it before serving clients whose roles are restricted. */
     void verifyPutBacks();
 
-    /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
+    /** Estimates the message bytes that a write takes or leases, so that memory can be reserved before it is applied. */
     long estimateBytes(ClientRequest request);
 
     /**

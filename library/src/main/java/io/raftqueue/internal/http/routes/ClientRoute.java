@@ -73,10 +73,21 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
             } else if (failure != null) {
                 throw new CompletionException(failure);
             }
+            if (isLookup(request)) {
+                // It has changed nothing, so it can still be rejected. The node's few reader threads bound those being
+                // built.
+                call.responseMemory().expect(bytes.length);
+            }
             adminActions.forEach(action -> accessControl.auditAction(call, action));
             Response ok = Response.of(200, BYTES, bytes);
             return peerPort == null ? ok : ok.with(ClientRequest.PEER_PORT_HEADER, peerPort);
         });
+    }
+
+    private static boolean isLookup(ClientRequest request) {
+        return request instanceof ClientRequest.Browse
+                || request instanceof ClientRequest.Select
+                || request instanceof ClientRequest.Read;
     }
 
     private static boolean isCancelled(Throwable failure) {

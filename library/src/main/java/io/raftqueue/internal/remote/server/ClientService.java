@@ -155,9 +155,7 @@ public final class ClientService implements ClientEndpoint {
     @Override
     public long estimateBytes(ClientRequest request) {
         if (!(request instanceof ClientRequest.Apply apply)) {
-            return request instanceof ClientRequest.Browse || request instanceof ClientRequest.Select
-                    ? MAX_BROWSE_BYTES
-                    : 0;
+            return 0;
         }
         long all = 0;
         for (Command command : apply.batch().commands()) {

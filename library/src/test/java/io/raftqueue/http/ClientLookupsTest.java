@@ -1,0 +1,98 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.SendOptions;
+import io.raftqueue.TestNodes;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.http.server.Limits;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A Java client's lookups count against the memory for responses by their real size. */
+class ClientLookupsTest {
+    private static final int MEMORY = 1 << 20;
+
+    private final RaftNode node = TestNodes.temporary();
+    private final Socket slowReader = new Socket();
+    private HttpAdapter http;
+
+    @BeforeEach
+    void start() throws InterruptedException {
+        node.awaitReady(Duration.ofSeconds(30));
+        http = HttpAdapter.builder(node)
+                .address("127.0.0.1:0")
+                .tuned(limits -> new Limits(
+                        limits.bodyBytes(),
+                        MEMORY,
+                        limits.requests(),
+                        limits.connections(),
+                        limits.bodyTimeout(),
+                        Duration.ofMinutes(5)))
+                .start();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        slowReader.close();
+        http.close();
+        node.close();
+    }
+
+    @Test
+    void onlyLargeLookupsAreRejectedWhileMemoryIsShort() throws IOException {
+        node.queue("small", PayloadCodec.string())
+                .send("abc", SendOptions.none().name("n"));
+        for (int i = 0; i < 4; i++) {
+            // JSON needs six bytes for each of these, so the response exceeds the buffers of the sockets.
+            node.queue("large", PayloadCodec.string()).send("\u0001".repeat(900_000));
+        }
+        StoredMessage large = ProtocolResponse.decode(post(first("large")).body())
+                .messages()
+                .messages()
+                .get(0);
+        requestWithoutReading("/queues/large/messages");
+
+        assertThat(post(first("small")).status()).isEqualTo(200);
+        assertThat(post(new ClientRequest.Select("small", new Selection.Named("n")))
+                        .status())
+                .isEqualTo(200);
+        assertThat(post(new ClientRequest.Read("large", large.id(), large.bodyQueue(), large.body()))
+                        .status())
+                .isEqualTo(429);
+    }
+
+    private static ClientRequest first(String queue) {
+        return new ClientRequest.Browse(queue, EnumSet.allOf(StoredState.class), 0, 1);
+    }
+
+    private RawHttp.RawResponse post(ClientRequest request) throws IOException {
+        return RawHttp.once(
+                http.address(), "POST /client HTTP/1.1", List.of(), request.encode(ClientRequest.VERSION, null));
+    }
+
+    /** Returns once the server holds the response. */
+    private void requestWithoutReading(String path) throws IOException {
+        URI server = URI.create("http://" + http.address());
+        slowReader.setReceiveBufferSize(4_096);
+        slowReader.connect(new InetSocketAddress(server.getHost(), server.getPort()));
+        String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+        slowReader.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        assertThat(slowReader.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+    }
+}
