@@ -86,8 +86,11 @@ final class Refusals {
     private QueueFullException queueFull(String queue) {
         ReplicatedQueueStats stats = node.backend.queueStats(queue);
         listeners.queueFull(queue);
-        return new QueueFullException("queue " + queue + " is full: "
-                + (stats == null ? "it was deleted since" : stats.describeUsage())
+        // A batch may exceed the limit of a queue that has room. A client has no stats if its server has sent none.
+        String usage = stats == null
+                ? "this send did not fit"
+                : (stats.isFull() ? "" : "this send did not fit, and ") + stats.describeUsage();
+        return new QueueFullException("queue " + queue + " is full: " + usage
                 + "; nothing was stored: consume or purge messages, or raise the limit. "
                 + node.backend.describeState());
     }

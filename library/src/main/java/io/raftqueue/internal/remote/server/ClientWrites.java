@@ -105,7 +105,8 @@ final class ClientWrites {
             queues.add(command.queue());
             results.add(result);
         }
-        return responses.applied(queues, results, i -> CommandChecks.role(commands.get(i)) == ClientRole.RECEIVE, 0);
+        return responses.applied(
+                queues, results, i -> CommandChecks.role(commands.get(i)) == ClientRole.RECEIVE, 0, commands);
     }
 
     /**

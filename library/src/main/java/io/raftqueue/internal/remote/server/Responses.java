@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.server;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -104,7 +105,20 @@ final class Responses {
      */
     CompletableFuture<ProtocolResponse> applied(
             List<String> queues, List<CompletableFuture<Result>> commands, IntPredicate mayFetch, long waitedMillis) {
-        var outcomes = new Outcomes(commands.size());
+        return applied(queues, commands, mayFetch, waitedMillis, List.of());
+    }
+
+    /**
+     * @param submitted the commands. If one is refused, the response has the stats of all its queues, with which the client
+     *     explains the refusal
+     */
+    CompletableFuture<ProtocolResponse> applied(
+            List<String> queues,
+            List<CompletableFuture<Result>> commands,
+            IntPredicate mayFetch,
+            long waitedMillis,
+            List<Command> submitted) {
+        var outcomes = new Outcomes(commands.size(), submitted);
         for (int i = 0; i < commands.size(); i++) {
             int position = i;
             var unused = commands.get(i)
@@ -135,10 +149,12 @@ final class Responses {
     private static final class Outcomes {
         private final @Nullable Result[] results;
         private final @Nullable Throwable[] failures;
+        private final List<Command> submitted;
         private final AtomicInteger remaining;
         private final CompletableFuture<Void> all = new CompletableFuture<>();
 
-        Outcomes(int commands) {
+        Outcomes(int commands, List<Command> submitted) {
+            this.submitted = submitted;
             results = new Result[commands];
             failures = new Throwable[commands];
             remaining = new AtomicInteger(commands);
@@ -165,6 +181,9 @@ final class Responses {
                 failures.put(i, ClientFailure.of(Causes.unwrap(failure)));
             } else {
                 changed.add(queues.get(i));
+                if (outcomes.results[i] instanceof Result.Refused && i < outcomes.submitted.size()) {
+                    outcomes.submitted.get(i).forEachOtherQueue(changed::add);
+                }
                 receives |= outcomes.results[i] != null
                         && outcomes.results[i].parts().get(0) instanceof Result.Leased;
             }
