@@ -358,7 +358,7 @@ public final class RaftNodeBuilder {
                     .deleteOnClose()
                     .start();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create a temporary directory: " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot create a temporary directory: " + Causes.message(e), e);
         }
     }
 
@@ -501,7 +501,7 @@ public final class RaftNodeBuilder {
         try (var files = Files.list(directory)) {
             return files.findAny().isEmpty();
         } catch (IOException e) {
-            throw new UncheckedIOException("directory " + directory + " cannot be read: " + e.getMessage(), e);
+            throw new UncheckedIOException("directory " + directory + " cannot be read: " + Causes.message(e), e);
         }
     }
 }

@@ -1,5 +1,11 @@
 package io.raftqueue.internal.text;
 
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +32,30 @@ public final class Causes {
                         || innermost.getMessage().equals(innermost.getCause().toString()))) {
             innermost = innermost.getCause();
         }
-        String message = innermost.getMessage() == null ? innermost.toString() : innermost.getMessage();
-        return message.replaceAll("\\s*\\R\\s*", " ");
+        return message(innermost).replaceAll("\\s*\\R\\s*", " ");
+    }
+
+    /** Returns the message of a failure. For the most common file errors, the JDK's is only the path, so this adds the reason. */
+    public static String message(Throwable failure) {
+        if (failure instanceof FileSystemException file && file.getReason() == null) {
+            return file.getMessage() + ": " + reason(file);
+        }
+        return failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    }
+
+    private static String reason(FileSystemException failure) {
+        if (failure instanceof AccessDeniedException) {
+            return "permission denied";
+        } else if (failure instanceof NoSuchFileException) {
+            return "no such file or directory";
+        } else if (failure instanceof FileAlreadyExistsException) {
+            return "a file of that name exists";
+        } else if (failure instanceof NotDirectoryException) {
+            return "not a directory";
+        }
+        return failure instanceof DirectoryNotEmptyException
+                ? "directory not empty"
+                : failure.getClass().getSimpleName();
     }
 
     /** Returns the text supplied by a user's object, or its class name if that throws. */

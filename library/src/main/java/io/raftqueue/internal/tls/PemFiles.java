@@ -1,5 +1,6 @@
 package io.raftqueue.internal.tls;
 
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TextFile;
 import io.raftqueue.internal.text.TextInput;
 import java.io.IOException;
@@ -124,7 +125,7 @@ final class PemFiles {
             MemberTrust trust = new MemberTrust(authorities(authorities), chain.get(0), member);
             return new Credentials(chain, context(keyManagers, trust), context(keyManagers), trust);
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException(path + " cannot be used: " + e.getMessage(), e);
+            throw new IllegalStateException(path + " cannot be used: " + Causes.message(e), e);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.offline;
 
 import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.text.Causes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,7 +24,7 @@ public final class DataFiles {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot empty " + directory + ": " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot empty " + directory + ": " + Causes.message(e), e);
         }
     }
 
@@ -32,7 +33,7 @@ public final class DataFiles {
         try {
             PortableFiles.deleteTree(directory);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot delete " + directory + ": " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot delete " + directory + ": " + Causes.message(e), e);
         }
     }
 }

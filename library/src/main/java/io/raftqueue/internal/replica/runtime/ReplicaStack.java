@@ -37,11 +37,13 @@ import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DataFiles;
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Set;
@@ -210,8 +212,12 @@ final class ReplicaStack {
         } catch (RuntimeException e) {
             throw e;
         } catch (IOException e) {
+            String remedy = e instanceof AccessDeniedException
+                    ? "; choose a directory that this user may write, or run as its owner"
+                    : "";
             throw new UncheckedIOException(
-                    "cannot start " + options.id() + " from " + options.directory() + ": " + e.getMessage(), e);
+                    "cannot start " + options.id() + " from " + options.directory() + ": " + Causes.message(e) + remedy,
+                    e);
         } catch (Exception e) {
             throw new IllegalStateException("cannot start node " + options.id() + ": " + e.getMessage(), e);
         }
