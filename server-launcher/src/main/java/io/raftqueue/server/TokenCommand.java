@@ -2,6 +2,7 @@ package io.raftqueue.server;
 
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.AccessKey;
+import io.raftqueue.internal.access.AccessLine;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -58,10 +58,6 @@ final class TokenCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    private static boolean isRole(String word) {
-        return Stream.of(ClientRole.values()).anyMatch(role -> role.word().equalsIgnoreCase(word));
-    }
-
     /** Returns a warning if stdout is a world-readable file, and null otherwise. */
     static @Nullable String exposureWarning(Path stdout) {
         try {
@@ -80,10 +76,9 @@ final class TokenCommand implements Callable<Integer> {
         CommandLine command = Objects.requireNonNull(spec).commandLine();
         String words =
                 String.join(" ", roles, String.join(" ", remainingArguments)).strip();
-        if (!remainingArguments.isEmpty() && isRole(remainingArguments.get(0))) {
-            String word = remainingArguments.get(0);
-            throw CommandFailure.usage("cannot create a token for " + name + ": separate roles with commas, as in "
-                    + roles + "," + word + "; for a queue with that name, write " + word + "," + word);
+        if (!remainingArguments.isEmpty() && ClientRole.isRole(remainingArguments.get(0))) {
+            throw CommandFailure.usage("cannot create a token for " + name + ": "
+                    + AccessLine.roleAdvice(roles, remainingArguments.get(0)));
         }
         try {
             String token = AccessFile.addToken(Path.of(access), name, List.of(words));

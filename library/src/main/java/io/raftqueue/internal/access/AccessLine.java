@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One line of the access file: {@code shop sha256:HEX send,receive orders* rate=100/s}.
@@ -58,11 +59,31 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
             } else if (queues.isEmpty()) {
                 queues.addAll(queues(word));
             } else {
-                throw new IllegalArgumentException("\"" + abbreviate(word)
-                        + "\" is one word too many: separate queues with commas, such as orders*,mails");
+                throw new IllegalArgumentException("\"" + abbreviate(word) + "\" is one word too many: "
+                        + (ClientRole.isRole(queues.get(0))
+                                ? roleAdvice(words.get(2), queues.get(0))
+                                : "separate queues with commas, such as orders*,mails"));
             }
         }
         return new AccessLine(name, hash, roles, queues.contains("*") ? List.of() : queues, perMinute);
+    }
+
+    /**
+     * Returns a warning if the line probably has a space between two roles, and null otherwise. The line stays valid, because
+     * a queue may have the name of a role.
+     */
+    @Nullable
+    String warning() {
+        String first = queues.isEmpty() ? "" : queues.get(0);
+        return ClientRole.isRole(first) && Collections.frequency(queues, first) == 1
+                ? "\"" + first + "\" is read as a queue, not as a role: " + roleAdvice(roleWords(), first)
+                : null;
+    }
+
+    /** Says what to write if the word after the roles is a role too. */
+    public static String roleAdvice(String roles, String word) {
+        return "separate roles with commas, as in " + roles + "," + word + "; for a queue with that name, write " + word
+                + "," + word;
     }
 
     private static String hash(String word) {
@@ -138,8 +159,11 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
 
     /** Returns the roles and queues of this line: {@code send,receive orders*}. */
     String allowed() {
-        return roles.stream().map(ClientRole::word).collect(Collectors.joining(","))
-                + (queues.isEmpty() ? "" : " " + String.join(",", queues));
+        return roleWords() + (queues.isEmpty() ? "" : " " + String.join(",", queues));
+    }
+
+    private String roleWords() {
+        return roles.stream().map(ClientRole::word).collect(Collectors.joining(","));
     }
 
     /** Returns the line as it appears in the file, without a line terminator. */

@@ -38,6 +38,7 @@ public final class AccessList implements RefusedMembers {
     /** The refused names that are not exactly those of clients. They match in any case, or a typo would lock out nobody. */
     private final Set<String> refusedInAnyCase = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
+    private final List<String> warnings = new ArrayList<>();
     private final int size;
     private final String digest;
 
@@ -69,6 +70,10 @@ public final class AccessList implements RefusedMembers {
                     AccessLine line = AccessLine.parse(words);
                     add(line, byHash, rates);
                     canonical.add(line.toString());
+                    String warning = line.warning();
+                    if (warning != null) {
+                        warnings.add("line " + number + ": " + warning);
+                    }
                 }
             } catch (IllegalArgumentException e) {
                 throw invalidLine(number, e);
@@ -177,6 +182,11 @@ public final class AccessList implements RefusedMembers {
     @Override
     public boolean refuses(String memberId) {
         return refused.contains(memberId) || refusedInAnyCase.contains(memberId);
+    }
+
+    /** Returns a text for each line that is valid, but probably a mistake. */
+    List<String> warnings() {
+        return List.copyOf(warnings);
     }
 
     /** Returns the number of tokens. */

@@ -24,6 +24,11 @@ public enum ClientRole {
         return this == needed || this == ADMIN;
     }
 
+    /** Whether the word names a role, in any case. */
+    public static boolean isRole(String word) {
+        return Arrays.stream(values()).anyMatch(role -> role.name().equalsIgnoreCase(word));
+    }
+
     /** Parses a role name. Throws an IllegalArgumentException that lists the valid roles. */
     public static ClientRole parse(String word) {
         for (ClientRole role : values()) {

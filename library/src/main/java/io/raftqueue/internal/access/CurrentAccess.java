@@ -30,10 +30,11 @@ public final class CurrentAccess implements RefusedMembers {
         this.file = file;
         this.lastRead = AccessFile.bytes(file);
         this.list = AccessFile.parse(file, lastRead);
-        warnIfNoClients();
+        warnOfMistakes();
     }
 
-    private void warnIfNoClients() {
+    private void warnOfMistakes() {
+        list.warnings().forEach(warning -> LOG.warn("access file {}, {}", file, warning));
         if (list.size() == 0) {
             LOG.warn(
                     "access file {} has no client, so nobody can use the queues: \"queue token NAME ROLES\" adds one",
@@ -88,7 +89,7 @@ public final class CurrentAccess implements RefusedMembers {
         }
         try {
             list = AccessFile.parse(file, contents);
-            warnIfNoClients();
+            warnOfMistakes();
             return true;
         } catch (IllegalArgumentException e) {
             LOG.warn("{}; the previous contents stay in force", e.getMessage());

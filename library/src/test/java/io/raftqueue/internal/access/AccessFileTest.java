@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -128,6 +129,7 @@ class AccessFileTest {
                 "shop HASH send, | role \"\" is unknown",
                 "shop HASH send or/ders | queue \"or/ders\" is malformed",
                 "shop HASH send orders mails | separate queues with commas",
+                "shop HASH send receive orders | separate roles with commas, as in send,receive",
                 "shop HASH send rate=fast | such as 100/s",
                 "shop HASH send rate=0/s | such as 100/s",
                 "mail HASH send | client mail has the token of client shop",
@@ -294,5 +296,25 @@ class AccessFileTest {
     @Test
     void anAuditLineStaysOneLine() {
         assertThat(Audit.escaped("a\nops from 10.0.0.1: \u00e4\\")).isEqualTo("a\\u000aops from 10.0.0.1: \\u00e4\\\\");
+    }
+
+    /** The line keeps its meaning, because a queue may have the name of a role. */
+    @Test
+    void aRoleInThePlaceOfQueuesIsReportedAtEveryLoad() throws IOException {
+        Path file = Files.writeString(directory.resolve("access.txt"), "# shop\nshop " + HASH + " send receive");
+
+        try (var log = new LoggedLines(CurrentAccess.class)) {
+            var access = new CurrentAccess(file);
+            assertThat(log.drain())
+                    .singleElement()
+                    .asString()
+                    .contains("WARN", "line 2: \"receive\" is read as a queue", "as in send,receive");
+            assertThat(client(access.list(), "rq_shop").may(ClientRole.SEND, "receive"))
+                    .isTrue();
+
+            Files.writeString(file, "shop " + HASH + " send Receive,browse\nshop " + HASH + " send admin,admin");
+            assertThat(List.of(access.reload(), access.reload())).containsExactly(false, true);
+            assertThat(log.drain()).singleElement().asString().contains("line 1: \"Receive\"");
+        }
     }
 }
