@@ -49,6 +49,8 @@ public final class SendJson {
     /** The length of a quoted key of 128 characters, all escaped. */
     private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
+    private static final List<String> OPTIONAL_FIELDS = List.of("payloadBase64", "contentType", "headers");
+
     /** The query parameters of a single send. */
     static final List<String> PARAMETERS =
             SendOption.PARAMETERS.stream().map(SendOption::name).toList();
@@ -249,6 +251,7 @@ public final class SendJson {
     }
 
     private static Outgoing parseOutgoing(Map<String, byte[]> members, boolean toQueue) throws IOException {
+        members.entrySet().removeIf(member -> isOptional(member.getKey()) && isNull(member.getValue()));
         EncodedMessage message = message(members);
         String queue = toQueue ? text("queue", members.remove("queue")) : null;
         if (toQueue && queue == null) {
@@ -271,6 +274,16 @@ public final class SendJson {
             options = option.readJson(options, member.getValue());
         }
         return new Outgoing(message, queue, options);
+    }
+
+    /** Whether null stands for a missing value in this field. As a payload, it is a value. */
+    private static boolean isOptional(String field) {
+        return SendOption.named(field) != null || OPTIONAL_FIELDS.contains(field);
+    }
+
+    /** Whether this JSON value, which has no white space around it, is null. */
+    public static boolean isNull(byte[] json) {
+        return json.length == 4 && json[0] == 'n';
     }
 
     /**
@@ -320,7 +333,9 @@ public final class SendJson {
     private static Map<String, String> headers(byte[] json) throws IOException {
         var headers = new LinkedHashMap<String, String>();
         for (Map.Entry<String, byte[]> header : members("headers", json).entrySet()) {
-            headers.put(header.getKey(), MessageJson.text(header.getKey(), header.getValue()));
+            if (!isNull(header.getValue())) {
+                headers.put(header.getKey(), MessageJson.text(header.getKey(), header.getValue()));
+            }
         }
         return headers;
     }

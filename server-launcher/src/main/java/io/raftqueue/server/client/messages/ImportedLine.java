@@ -84,8 +84,13 @@ record ImportedLine(
         String queue = text(fields.get("queue"));
         String state = text(fields.get("state"));
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
+        // Tools that give all lines the same columns write null for what a line lacks. Only a payload can be null
+        // itself.
+        long values = fields.values().stream()
+                .filter(value -> !SendJson.isNull(value))
+                .count();
         byte[] settings = fields.get("queueSettings");
-        if (queue != null && settings != null && fields.size() == 2) {
+        if (queue != null && settings != null && !SendJson.isNull(settings) && values == 2) {
             return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null, ExportedTimes.NONE, null);
         }
         boolean exported = queue != null && state != null;
@@ -98,7 +103,7 @@ record ImportedLine(
         var sent = new LinkedHashMap<String, byte[]>();
         COPIED_FIELDS.forEach(name -> {
             byte[] value = fields.get(name);
-            if (value != null) {
+            if (value != null && (name.equals("payload") || !SendJson.isNull(value))) {
                 sent.put(name, value);
             }
         });

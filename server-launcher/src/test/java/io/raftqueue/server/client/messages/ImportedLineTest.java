@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ImportedLineTest {
     /** A line may wait in its batch until the input ends, which would postpone a relative delay. */
@@ -96,5 +97,35 @@ class ImportedLineTest {
                 .containsEntry(":error", "new");
         assertThat(message.withoutAddedHeaders().message().headers())
                 .isEqualTo(Map.of(":origin", "a 7 1 a", ":error", "old"));
+    }
+
+    /** Tools that give all lines the same columns write null for what a line lacks. */
+    @ParameterizedTest
+    @ValueSource(strings = {"name", "key", "group", "priority", "headers", "contentType", "payloadBase64"})
+    void aNullFieldIsAMissingOne(String field) throws IOException {
+        String line = "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"payload\":null%s}";
+
+        ImportedLine withNull =
+                ImportedLine.parse(line.formatted(",\"" + field + "\": null").getBytes(UTF_8));
+
+        assertThat(withNull)
+                .usingRecursiveComparison()
+                .isEqualTo(ImportedLine.parse(line.formatted("").getBytes(UTF_8)));
+        assertThat(withNull.toOutgoing().message().payload()).asString().isEqualTo("null");
+    }
+
+    @Test
+    void aNullHeaderIsAMissingOne() throws IOException {
+        assertThat(parse("ready", "\"headers\":{\"a\":null,\"b\":\"null\"}")
+                        .options()
+                        .headers())
+                .isEqualTo(Map.of("b", "null"));
+    }
+
+    @Test
+    void settingsMayHaveTheNullFieldsOfMessages() throws IOException {
+        String line = "{\"queue\":\"q\",\"queueSettings\":{},\"id\":null,\"payload\":null}";
+
+        assertThat(ImportedLine.parse(line.getBytes(UTF_8)).kind()).isEqualTo(ImportedLine.Kind.SETTINGS);
     }
 }
