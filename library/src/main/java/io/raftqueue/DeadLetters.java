@@ -9,16 +9,29 @@ import org.jspecify.annotations.Nullable;
  * delivered until they are requeued. Threading and exceptions are as described in {@link RaftQueue}.
  *
  * <p>With a {@link QueueSettings#deadLetterQueue()}, failed and rejected messages move there, and get the ids of that queue.
- * Only {@link #browseMoved} and {@link #redrive} reach those.
+ * Only {@link #total}, {@link #browseMoved} and {@link #redrive} reach those.
  *
  * @param <T> the payload type
  */
 public interface DeadLetters<T> {
     /**
-     * Returns the number of dead letters. The read is linearizable: the value was current at some point during the
-     * call.
+     * Returns the number of dead letters in the queue itself; {@link #total} also counts those in its dead-letter queue. The
+     * read is linearizable: the value was current at some point during the call.
      */
     long size();
+
+    /**
+     * Returns the number of all dead letters of this queue: {@link #size}, and those that {@link #browseMoved} lists. Alert on
+     * this number. A message that moves during the call may be counted twice, but is not missed.
+     *
+     * <p>The first call reads the dead-letter queue. Later calls of this node or client read only its new messages, unless
+     * some were leased or removed there in between. A client needs the role browse for both queues.
+     *
+     * @since 0.5.0
+     */
+    default long total() {
+        return size();
+    }
 
     /** Returns up to {@code limit} dead letters in id order, with their errors. */
     List<MessageStatus<T>> browse(int limit);

@@ -146,4 +146,40 @@ class RedriveTest {
         assertThatThrownBy(() -> orders.deadLetters().browseMoved(1))
                 .hasMessageContaining("that is its id in queue " + parked.name());
     }
+
+    @Test
+    void theTotalCountsOwnAndMovedDeadLettersButNoOthers() {
+        fail("a", SendOptions.none());
+        assertThat(orders.deadLetters().total()).isEqualTo(1);
+
+        parked.configure(settings -> settings.maxMessages(4));
+        parked.send("foreign");
+        List.of(orders, other).forEach(queue -> queue.configure(settings -> settings.deadLetterQueue(parked.name())));
+        awaitParked(2);
+        assertThat(orders.deadLetters().size()).isZero();
+        assertThat(orders.deadLetters().total()).isEqualTo(1);
+
+        other.send("x");
+        other.leaseAsync(WAIT).join().reject("no");
+        awaitParked(3);
+        fail("b", SendOptions.none());
+        awaitParked(4);
+        fail("stays, because the dead-letter queue is full", SendOptions.none());
+        assertThat(orders.deadLetters().total()).isEqualTo(3);
+        assertThat(other.deadLetters().total()).isEqualTo(1);
+
+        // The next one takes its place, so the length of the dead-letter queue does not show the change.
+        parked.delete(other.deadLetters().browseMoved(1).get(0).message().id());
+        awaitParked(4);
+        assertThat(orders.deadLetters().total()).isEqualTo(3);
+        assertThat(other.deadLetters().total()).isZero();
+
+        orders.deadLetters().redrive(RedriveOptions.all());
+        awaitParked(1);
+        assertThat(orders.deadLetters().total()).isZero();
+    }
+
+    private void awaitParked(long count) {
+        await().atMost(WAIT).pollInterval(Duration.ofMillis(5)).until(() -> parked.size() == count);
+    }
 }

@@ -464,6 +464,10 @@ class WebUiTest {
         button(page, "Requeue 21 dead letters").click();
         assertThat(page.locator(".redrive")).containsText("the target queue is full");
         assertThat(page.locator(".redrive")).containsText("to letters-review · 50/s · KeyError");
+        page.navigate(url + "#/");
+        assertThat(page.locator("tr:has(a[href='#/queues/letters']) .redriving"))
+                .hasText("redrive waits");
+        page.getByText("redrive waits").click();
         button(page, "Cancel redrive").click();
 
         assertThat(page.locator(".redrive b")).hasText("Redrive 1: cancelled");

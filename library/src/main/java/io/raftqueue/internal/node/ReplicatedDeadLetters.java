@@ -51,6 +51,13 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     }
 
     @Override
+    public long total() {
+        long own = size(); // first, because messages move from here to there
+        MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(queue.name()));
+        return moved == null ? own : own + node.movedCounts.count(moved, queue.timeout());
+    }
+
+    @Override
     public List<MessageStatus<T>> browse(int limit) {
         return queue.inspect(DEAD, 0, limit);
     }

@@ -99,6 +99,7 @@ public abstract class ReplicatedNode
 
     final Receipts receipts;
     final Refusals refusals;
+    final MovedCounts movedCounts = new MovedCounts(this);
     final Traces traces;
 
     final Workers workers;
@@ -272,6 +273,11 @@ public abstract class ReplicatedNode
     @Override
     public <T> RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
         return ((ReplicatedQueue<T>) queue).numbered(session, request);
+    }
+
+    @Override
+    public List<RedriveStatus> runningRedrives(String queue) {
+        return ReportedRedrive.running(backend.queueStats(queue));
     }
 
     @Override

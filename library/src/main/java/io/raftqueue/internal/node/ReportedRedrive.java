@@ -2,11 +2,23 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.command.RedriveProgress;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The public view of a redrive. */
 record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
+    /** Returns those of a queue that have not ended. */
+    static List<RedriveStatus> running(@Nullable ReplicatedQueueStats queue) {
+        return queue == null
+                ? List.of()
+                : queue.redrives().stream()
+                        .filter(redrive -> !redrive.state().hasEnded())
+                        .<RedriveStatus>map(ReportedRedrive::new)
+                        .toList();
+    }
+
     @Override
     public long id() {
         return progress.id();

@@ -1,7 +1,9 @@
 package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.tls.NodeTls;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,11 @@ public interface NodeInternals {
     /** Returns their number, and keeps it current in the background from now on; -1 if the node cannot. Never blocks. */
     default long countMoved(MovedDeadLetters moved) {
         return -1;
+    }
+
+    /** Returns the queue's redrives that have not ended, from local state. Never blocks. */
+    default List<RedriveStatus> runningRedrives(String queue) {
+        return List.of();
     }
 
     /** Returns the node's certificates, or null if it does not use TLS. */

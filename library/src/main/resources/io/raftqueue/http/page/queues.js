@@ -2,7 +2,7 @@
 
 import {h, reconcile, setAttr, setText} from './dom.js';
 import {count, duration, parseMillis, pluralize, rate} from './format.js';
-import {updateTag} from './tag.js';
+import {updateRedriveTag, updateTag} from './tag.js';
 
 const MARGIN = 12;
 const numberColumn = (name, label, value, text, className) => ({name, label, value, text, className});
@@ -111,12 +111,14 @@ export function queueTable(options) {
 function makeRow(queue) {
   const name = h('a', {href: `#/queues/${encodeURIComponent(queue.name)}`}, queue.name);
   const state = h('span', {class: 'tag'});
-  return h('tr', {}, h('th', {scope: 'row'}, h('div', {}, name, state)),
+  const redrive = h('a', {class: 'tag redriving', href: `${name.getAttribute('href')}/dead`});
+  return h('tr', {}, h('th', {scope: 'row'}, h('div', {}, name, state, redrive)),
     COLUMNS.slice(1).map(column => h('td', {class: column.className})));
 }
 
 function updateRow(row, queue) {
   updateTag(row.querySelector('.tag'), queue);
+  updateRedriveTag(row.querySelector('.redriving'), queue.redriving);
   COLUMNS.slice(1).forEach((column, i) => {
     const value = column.value(queue);
     const cell = row.cells[i + 1];

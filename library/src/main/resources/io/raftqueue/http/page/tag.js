@@ -1,6 +1,7 @@
-// The tag beside a queue's name, in the list and on its page.
+// The tags beside a queue's name, in the list and on its page.
 
 import {setAttr, setText} from './dom.js';
+import {count} from './format.js';
 
 /** Returns why the node refuses requests of this queue for lack of heap, with the remedy, or null. */
 export function heapRefusal(queue) {
@@ -15,4 +16,11 @@ export function updateTag(tag, queue) {
   setText(tag, critical ?? (queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : ''));
   setAttr(tag, 'title', heapRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
   setAttr(tag, 'class', critical ? 'tag critical' : 'tag');
+}
+
+/** Shows the progress of the queue's running redrives, if it has any. */
+export function updateRedriveTag(tag, redriving) {
+  const {examined, total, reason} = redriving ?? {};
+  setText(tag, !redriving ? '' : reason ? 'redrive waits' : `redriving ${Math.floor(100 * examined / Math.max(1, total))}%`);
+  setAttr(tag, 'title', redriving ? `${count(examined)} of ${count(total)} dead letters examined${reason ? `; ${reason}` : ''}` : null);
 }

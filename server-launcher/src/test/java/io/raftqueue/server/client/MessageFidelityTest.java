@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -11,10 +13,13 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.MessageLines;
+import io.raftqueue.http.RawHttp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -94,6 +99,60 @@ class MessageFidelityTest extends ProxiedNodeFixture {
                         .message()
                         .payload())
                 .isEqualTo("current");
+    }
+
+    /** A move drops the key. Consumers of a FIFO queue rely on the attribute, and need it to forward the message. */
+    @Test
+    void aMessageThatIsMovedToAFifoQueueHasADeduplicationId() throws IOException {
+        for (String fifo : List.of(name + "-dead.fifo", name + ".fifo")) {
+            sqs("CreateQueue", "{'QueueName':'" + fifo + "','Attributes':{'FifoQueue':'true'}}");
+        }
+        sqs(
+                "SendMessage",
+                "{'QueueUrl':'" + name
+                        + "-dead.fifo','MessageBody':'a','MessageGroupId':'g','MessageDeduplicationId':'d'}");
+
+        assertThat(run("move", name + "-dead.fifo", name + ".fifo").code()).isZero();
+
+        JsonNode moved = sqs("ReceiveMessage", "{'QueueUrl':'" + name + ".fifo','AttributeNames':['All']}")
+                .at("/Messages/0");
+        assertThat(moved.at("/Attributes/MessageDeduplicationId").asText())
+                .isNotEmpty()
+                .isEqualTo(moved.path("MessageId").asText());
+    }
+
+    private static JsonNode sqs(String action, String json) throws IOException {
+        RawHttp.RawResponse response = RawHttp.once(
+                http.address(),
+                "POST / HTTP/1.1",
+                List.of("X-Amz-Target: AmazonSQS." + action),
+                json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+        assertThat(response.status()).isEqualTo(200);
+        return new ObjectMapper().readTree(response.body());
+    }
+
+    @Test
+    void theOverviewShowsARunningRedrive() throws IOException {
+        node.queue(name + "-2", PayloadCodec.string()).configure(settings -> settings.maxMessages(1));
+        for (String payload : List.of("a", "b")) {
+            queue.send(payload);
+            reject("wrong");
+        }
+        long id = queue.deadLetters()
+                .redrive(RedriveOptions.all().to(name + "-2"))
+                .id();
+        await().atMost(WAIT).until(() -> queue.deadLetters().redrives().get(0).state() == RedriveStatus.State.WAITING);
+
+        assertThat(overview())
+                .contains("\"redriving\":{\"total\":2,\"examined\":1,\"reason\":\"the target queue is full");
+        assertThat(run("list", "--json=false").out()).containsPattern(name + " .* redriving");
+
+        queue.deadLetters().cancelRedrive(id);
+        assertThat(overview()).doesNotContain("redriving");
+    }
+
+    private String overview() throws IOException {
+        return RawHttp.once(http.address(), "GET /overview?queue=" + name, "").text();
     }
 
     /** SQS derives the message id and the receive count from the origin. */

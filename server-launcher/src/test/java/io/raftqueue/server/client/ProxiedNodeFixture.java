@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 public abstract class ProxiedNodeFixture {
     static RaftNode node;
-    private static HttpAdapter http;
+    static HttpAdapter http;
 
     protected final String name = "q" + UUID.randomUUID();
     public final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -175,5 +176,24 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         if (heldBackBy != null) {
             json.writeStringField("heldBackBy", heldBackBy);
         }
+        writeRedrives(json, NodeInternals.of(node).runningRedrives(queue.name()));
+    }
+
+    private static void writeRedrives(JsonGenerator json, List<RedriveStatus> running) throws IOException {
+        if (running.isEmpty()) {
+            return;
+        }
+        json.writeObjectFieldStart("redriving");
+        json.writeNumberField(
+                "total", running.stream().mapToLong(RedriveStatus::total).sum());
+        json.writeNumberField(
+                "examined", running.stream().mapToLong(RedriveStatus::examined).sum());
+        for (RedriveStatus redrive : running) {
+            if (redrive.reason() != null) {
+                json.writeStringField("reason", redrive.reason());
+                break;
+            }
+        }
+        json.writeEndObject();
     }
 }

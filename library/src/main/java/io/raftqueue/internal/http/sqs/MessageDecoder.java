@@ -128,10 +128,9 @@ final class MessageDecoder {
         if (fifo) {
             add(system, "SequenceNumber", Identifiers.sequenceNumber(message.id()));
             // With its first ID, a dead letter that is sent back to its source would be dropped as a duplicate.
-            add(
-                    system,
-                    "MessageDeduplicationId",
-                    origin != null ? id : headers.getOrDefault(ReservedHeaders.DEDUPLICATION_ID, body.key()));
+            // A message that was moved here, or that another interface sent, may have none.
+            String sent = origin != null ? null : headers.getOrDefault(ReservedHeaders.DEDUPLICATION_ID, body.key());
+            add(system, "MessageDeduplicationId", sent == null ? id : sent);
         }
         if (origin != null) {
             add(system, "DeadLetterQueueSourceArn", Identifiers.queueArn(region.get(), origin.source()));

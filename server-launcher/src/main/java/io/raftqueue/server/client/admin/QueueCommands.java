@@ -108,6 +108,9 @@ public final class QueueCommands {
             if (overview.has("heldBackBy")) {
                 remarks.add("held back by " + overview.path("heldBackBy").asText());
             }
+            if (overview.has("redriving")) {
+                remarks.add("redriving");
+            }
             if (overview.path("deadMoved").asLong() > 0) {
                 remarks.add("up to " + overview.path("deadMoved").asLong() + " dead in "
                         + overview.path("deadLetterQueue").asText());
