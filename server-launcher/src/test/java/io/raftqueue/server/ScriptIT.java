@@ -150,7 +150,27 @@ class ScriptIT {
                 .isEqualTo(new CommandResult(0, ""));
         Path home = parent.resolve(name);
         assertThat(home.toFile().list())
-                .containsExactlyInAnyOrder("queue", "queue.cmd", "queue.jar", "dist", "LICENSE");
+                .containsExactlyInAnyOrder(
+                        "queue",
+                        "queue.cmd",
+                        "queue.jar",
+                        "dist",
+                        "LICENSE",
+                        "README.txt",
+                        "THIRD-PARTY.txt",
+                        "licenses");
+        assertThat(home.resolve("README.txt"))
+                .content()
+                .startsWith("RaftQueue " + DistTest.version())
+                .doesNotContain("${");
+        assertThat(home.resolve("THIRD-PARTY.txt"))
+                .content()
+                .containsPattern("ch.qos.logback:logback-core:.*\\R  E")
+                .containsPattern("org.jboss.xnio:xnio-api:.*\\R  Apache")
+                .doesNotContain("junit", "jspecify", "io.raftqueue");
+        assertThat(home.resolve("licenses/slf4j-api/META-INF/LICENSE.txt"))
+                .content()
+                .contains("Copyright");
         assertThat(home.resolve("dist").toFile().list())
                 .containsExactlyInAnyOrder(Path.of("dist").toFile().list());
         assertThat(Files.readString(Path.of("docs/install.md"))).contains("tar -xzf " + name + ".tar.gz");
