@@ -350,6 +350,7 @@ class ArchitectureTest {
                 rule(
                         "io.raftqueue.jmx..",
                         API,
+                        HTTP + ".json..",
                         "io.raftqueue.codec..",
                         INTERNAL + "access..",
                         INTERNAL + "text..",

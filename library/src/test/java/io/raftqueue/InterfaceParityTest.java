@@ -32,7 +32,8 @@ class InterfaceParityTest {
                     "RaftQueue.take",
                     "DeadLetters.browse",
                     "DeadLetters.delete",
-                    "DeadLetters.size"),
+                    "DeadLetters.size",
+                    "DeadLetters.total"),
             "HTTP and JMX read and change the settings through NodeSettings",
             List.of("RaftNode.configureQueue", "RaftQueue.configure", "RaftQueue.settings", "RaftQueue.changeSettings"),
             "HTTP and JMX use the SPI, which lets them authorize the dead-letter queue",
@@ -61,9 +62,8 @@ class InterfaceParityTest {
             List.of("Delivery.id", "Delivery.message", "Delivery.leaseRemaining", "Delivery.close"));
 
     private static final Map<String, List<String>> NOT_IN_JMX = Map.of(
-            "operators manage messages, but do not send or receive them",
+            "operators manage messages, and send single ones, but receive none",
             List.of(
-                    "RaftQueue.send",
                     "RaftQueue.sendAll",
                     "RaftQueue.submit",
                     "RaftQueue.submitAll",

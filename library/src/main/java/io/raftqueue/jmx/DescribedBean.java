@@ -1,28 +1,41 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.internal.access.Audit;
+import io.raftqueue.internal.access.CurrentCaller;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanException;
 import javax.management.MBeanInfo;
 import javax.management.MBeanOperationInfo;
 import javax.management.MBeanParameterInfo;
+import javax.management.MBeanServer;
 import javax.management.NotificationBroadcasterSupport;
+import javax.management.ObjectName;
 import javax.management.ReflectionException;
 import javax.management.StandardEmitterMBean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** An MXBean that takes its descriptions from the {@link Description} annotations of its interface. */
+/** An MXBean that is described by the {@link Description} and {@link Impact} annotations of its interface, and logs changes. */
 final class DescribedBean extends StandardEmitterMBean {
+    /** What JConsole and VisualVM put into the field of a string parameter. */
+    static final String PREFILLED_TEXT = "String";
+
+    private static final Logger LOG = LoggerFactory.getLogger(DescribedBean.class);
+
     /** By interface. Each takes over 10 KB and a millisecond to build, so all beans of a kind share one. */
     private static final Map<Class<?>, MBeanInfo> INFOS = new ConcurrentHashMap<>();
+
+    private volatile @Nullable ObjectName objectName;
 
     <B> DescribedBean(B bean, Class<B> type, NotificationBroadcasterSupport notifications) {
         super(bean, type, true, notifications);
@@ -33,12 +46,18 @@ final class DescribedBean extends StandardEmitterMBean {
         return INFOS.computeIfAbsent(getMBeanInterface(), type -> sorted(super.getMBeanInfo()));
     }
 
-    /** Sorts attributes and operations by name, because reflection order is arbitrary and consoles do not sort. */
-    private static MBeanInfo sorted(MBeanInfo info) {
+    @Override
+    public ObjectName preRegister(MBeanServer server, ObjectName name) throws Exception {
+        objectName = name;
+        return super.preRegister(server, name);
+    }
+
+    /** Sorts attributes and operations, because reflection order is arbitrary and consoles do not sort. */
+    private MBeanInfo sorted(MBeanInfo info) {
         MBeanAttributeInfo[] attributes = info.getAttributes();
         MBeanOperationInfo[] operations = info.getOperations();
         Arrays.sort(attributes, Comparator.comparing(MBeanAttributeInfo::getName));
-        Arrays.sort(operations, Comparator.comparing(MBeanOperationInfo::getName));
+        Arrays.sort(operations, Comparator.comparing(this::impact).thenComparing(MBeanOperationInfo::getName));
         return new MBeanInfo(
                 info.getClassName(),
                 info.getDescription(),
@@ -49,19 +68,81 @@ final class DescribedBean extends StandardEmitterMBean {
                 info.getDescriptor());
     }
 
-    /** Rejects null and blank arguments, naming the parameter. Consoles pass them for fields left empty. */
     @Override
-    public @Nullable Object invoke(String operation, @Nullable Object[] arguments, String[] types)
+    public @Nullable Object invoke(String operation, @Nullable Object @Nullable [] arguments, String[] types)
             throws MBeanException, ReflectionException {
-        for (int i = 0; arguments != null && i < arguments.length; i++) {
-            if (arguments[i] == null || (arguments[i] instanceof String text && text.isBlank())) {
-                Parameter missing = method(operation, arguments.length).getParameters()[i];
-                String description = text(missing);
-                throw new IllegalArgumentException(missing.getName() + " is missing: it is "
-                        + description.substring(0, 1).toLowerCase(Locale.ROOT) + description.substring(1));
+        List<@Nullable Object> values = arguments == null ? List.of() : Arrays.asList(arguments);
+        MBeanOperationInfo info = Arrays.stream(getMBeanInfo().getOperations())
+                .filter(each -> each.getName().equals(operation) && each.getSignature().length == values.size())
+                .findFirst()
+                .orElse(null);
+        if (info == null) {
+            return super.invoke(operation, arguments, types); // which refuses it
+        }
+        checkComplete(info, values);
+        Object result;
+        try {
+            result = super.invoke(operation, arguments, types);
+        } catch (RuntimeException e) {
+            log(info, values, " failed", " failed: " + e.getMessage());
+            throw withAdvice(e, info, values);
+        }
+        if (info.getImpact() != MBeanOperationInfo.INFO) {
+            log(info, values, "", " returned: " + result);
+        }
+        return result;
+    }
+
+    /** Rejects null and blank arguments, naming the parameter. Consoles pass them for fields left empty. */
+    private static void checkComplete(MBeanOperationInfo operation, List<@Nullable Object> values) {
+        for (int i = 0; i < values.size(); i++) {
+            Object value = values.get(i);
+            if (value == null || (value instanceof String text && text.isBlank())) {
+                MBeanParameterInfo missing = operation.getSignature()[i];
+                throw new IllegalArgumentException(missing.getName() + " is missing: it is " + phrase(missing));
             }
         }
-        return super.invoke(operation, arguments, types);
+    }
+
+    /** Says what to enter in the fields that the console has filled in. An int is a limit or a rate, for which its 0 is valid. */
+    private static RuntimeException withAdvice(
+            RuntimeException failure, MBeanOperationInfo operation, List<@Nullable Object> values) {
+        var advice = new StringBuilder();
+        for (int i = 0; i < values.size(); i++) {
+            if (PREFILLED_TEXT.equals(values.get(i)) || Long.valueOf(0).equals(values.get(i))) {
+                MBeanParameterInfo parameter = operation.getSignature()[i];
+                // Consoles do not wrap long lines.
+                advice.append(".\nFor ")
+                        .append(parameter.getName())
+                        .append(", enter ")
+                        .append(phrase(parameter));
+            }
+        }
+        if (advice.isEmpty()) {
+            return failure;
+        } else if (failure instanceof IllegalArgumentException) {
+            return new IllegalArgumentException(failure.getMessage() + advice);
+        }
+        return failure instanceof IllegalStateException
+                ? new IllegalStateException(failure.getMessage() + advice)
+                : failure;
+    }
+
+    private static String phrase(MBeanParameterInfo parameter) {
+        String description = parameter.getDescription();
+        return description.substring(0, 1).toLowerCase(Locale.ROOT) + description.substring(1);
+    }
+
+    /** Audits a change, unless the server's JMX port does, which knows its client. A deletion is also a warning. */
+    private void log(MBeanOperationInfo operation, List<@Nullable Object> values, String outcome, String details) {
+        Impact.Kind impact = impact(operation);
+        String call = Audit.jmxCall(operation.getName(), objectName, values);
+        if (impact != Impact.Kind.READS && !CurrentCaller.isSet()) {
+            Audit.log("a client", "the JVM's own connector", call + outcome);
+        }
+        if (impact == Impact.Kind.DELETES) {
+            LOG.warn("{}", Audit.escaped(call + details));
+        }
     }
 
     @Override
@@ -91,10 +172,13 @@ final class DescribedBean extends StandardEmitterMBean {
 
     @Override
     protected int getImpact(MBeanOperationInfo info) {
-        return info.getName().startsWith("browse")
-                        || Set.of("find", "consumers", "redrives").contains(info.getName())
-                ? MBeanOperationInfo.INFO
-                : MBeanOperationInfo.ACTION;
+        return impact(info) == Impact.Kind.READS ? MBeanOperationInfo.INFO : MBeanOperationInfo.ACTION;
+    }
+
+    private Impact.Kind impact(MBeanOperationInfo operation) {
+        Impact impact =
+                method(operation.getName(), operation.getSignature().length).getAnnotation(Impact.class);
+        return impact == null ? Impact.Kind.CHANGES : impact.value();
     }
 
     private Parameter parameter(MBeanOperationInfo operation, int sequence) {

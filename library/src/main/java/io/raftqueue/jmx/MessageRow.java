@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A row of {@link QueueMXBean#browse}. A text that starts with {@code <html>} is preceded by a space, so that consoles show
  * it as it is.
  *
- * @param state ready, leased, delayed or dead
+ * @param state ready, leased, delayed or dead; {@link QueueMXBean#browseByError} adds the queue of a moved dead letter
  * @param deliveries the number of times it was leased
  * @param member the member that delivered it last
  * @param until when its lease or delay expires
@@ -80,12 +80,16 @@ public record MessageRow(
     }
 
     static MessageRow of(MessageStatus<EncodedMessage> status) {
+        return of(status, status.state().name().toLowerCase(Locale.ROOT));
+    }
+
+    static MessageRow of(MessageStatus<EncodedMessage> status, String state) {
         EncodedMessage message = status.message().payload();
         Map<String, String> headers = new TreeMap<>(message.headers());
         String group = headers.remove(ReservedHeaders.GROUP);
         return new MessageRow(
                 message.id(),
-                status.state().name().toLowerCase(Locale.ROOT),
+                state,
                 status.deliveryCount(),
                 asText(status.heldBy()),
                 status.until() == null ? "" : status.until().toString(),

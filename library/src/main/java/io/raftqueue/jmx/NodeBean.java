@@ -3,11 +3,14 @@ package io.raftqueue.jmx;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -127,6 +130,42 @@ record NodeBean(RaftNode node) implements NodeMXBean {
     }
 
     @Override
+    public List<String> getQueues() {
+        var table = new TextTable("QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "STATE");
+        for (QueueStats queue : node.queues()) {
+            table.add(
+                    queue.name(),
+                    queue.depth(),
+                    queue.leased(),
+                    queue.delayed(),
+                    queue.dead() + MovedDeadLetters.count(queue, node),
+                    queue.depth() == 0 ? "-" : age(Duration.ofMillis(queue.oldestAgeMillis())),
+                    state(queue));
+        }
+        return table.lines();
+    }
+
+    private static String age(Duration age) {
+        if (age.toDays() > 1) {
+            return age.toDays() + "d";
+        } else if (age.toHours() > 1) {
+            return age.toHours() + "h";
+        }
+        return age.toMinutes() > 1 ? age.toMinutes() + "m" : age.toSeconds() + "s";
+    }
+
+    private String state(QueueStats queue) {
+        var state = new StringJoiner(", ");
+        if (queue.settings().paused()) {
+            state.add("paused");
+        }
+        if (!NodeInternals.of(node).runningRedrives(queue.name()).isEmpty()) {
+            state.add("redriving");
+        }
+        return state.toString();
+    }
+
+    @Override
     public double getCommitP50Millis() {
         return stat(NodeFigure.COMMIT_P50_MILLIS);
     }
@@ -239,6 +278,14 @@ record NodeBean(RaftNode node) implements NodeMXBean {
     public String lead(String id) {
         PlainErrors.join(() -> node.lead(id, TIMEOUT));
         return id + " leads";
+    }
+
+    @Override
+    public String send(String queue, String payload) {
+        if (queue.equals(DescribedBean.PREFILLED_TEXT) && node.queueStats(queue) == null) {
+            throw new IllegalArgumentException("nothing was sent: the queue is still the console's placeholder");
+        }
+        return new QueueBean(node, queue).send(payload);
     }
 
     @Override

@@ -77,6 +77,17 @@ public interface NodeMXBean {
     @Description("The number of queues")
     int getQueueCount();
 
+    /**
+     * Returns the counts of all queues.
+     *
+     * @return the lines of a table for people, the headings first; its layout may change
+     * @since 0.5.0
+     */
+    @Description("All queues in one table: double-click the value. DEAD includes dead letters in a deadLetterQueue")
+    default List<String> getQueues() {
+        return List.of();
+    }
+
     @Description("Median commit latency of this node's recent commands, in milliseconds")
     double getCommitP50Millis();
 
@@ -143,12 +154,26 @@ public interface NodeMXBean {
             @Description("The Raft address it listens on, such as localhost:3007") String address);
 
     @Description("Removes a member, which may be the leader; rejected if the majority would be lost")
+    @Impact(Impact.Kind.DELETES)
     String remove(@Description("The name of the member to remove, such as node03") String id);
 
     @Description("Transfers leadership to a member; works only on the leader")
     String lead(@Description("The name of the next leader, such as node02") String id);
 
-    @Description("Deletes a queue with its messages, on all members")
+    /**
+     * Like {@link QueueMXBean#send}, but also to a queue that has no MBean, because it does not exist yet.
+     *
+     * @since 0.5.0
+     */
+    @Description("Sends a message, and creates its queue if necessary")
+    default String send(
+            @Description("The name of the queue, such as orders") String queue,
+            @Description("The body of the message: JSON, or any other text") String payload) {
+        throw new UnsupportedOperationException("send");
+    }
+
+    @Description("Permanently deletes a queue with its messages, on all members")
+    @Impact(Impact.Kind.DELETES)
     String deleteQueue(@Description("The name of the queue, such as orders") String name);
 
     @Description("Writes a snapshot now, and deletes the log segments that are no longer needed")

@@ -12,13 +12,17 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.TimeText;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -26,12 +30,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
     private static final int MAX_ROWS = 1_000;
+    private static final int DEFAULT_ROWS = 100;
 
     private final RaftNode node;
     private final String name;
@@ -240,38 +247,110 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public List<MessageRow> browseDeadMoved(int n) {
-        checkRows(n);
+        int limit = limit(n);
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
-            MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(name));
-            if (moved != null) {
-                CurrentCaller.authorize(Operation.BROWSE, name, moved.holder());
-                moved.scan(
-                        node.queue(moved.holder(), PayloadCodec.raw()),
-                        dead -> rows.add(MessageRow.of(dead)) && rows.size() < n);
+            scanMoved((dead, holder) -> rows.add(MessageRow.of(dead)) && rows.size() < limit);
+            return rows;
+        });
+    }
+
+    @Override
+    public List<String> errors() {
+        return PlainErrors.call(() -> {
+            var counts = new ErrorCounts();
+            Predicate<MessageStatus<EncodedMessage>> count = dead -> {
+                counts.add(error(dead));
+                return true;
+            };
+            scanMoved((dead, holder) -> count.test(dead));
+            scanOwn(count);
+            return counts.table();
+        });
+    }
+
+    @Override
+    public List<MessageRow> browseByError(String error, int n) {
+        String id = errorId(error);
+        int limit = limit(n);
+        return PlainErrors.call(() -> {
+            List<MessageRow> rows = new ArrayList<>();
+            BiPredicate<MessageStatus<EncodedMessage>, String> collect = (dead, state) -> {
+                if (ErrorPattern.of(error(dead)).isSelectedBy(id)) {
+                    rows.add(MessageRow.of(dead, state));
+                }
+                return rows.size() < limit;
+            };
+            // The id of a moved one means another message in this queue.
+            scanMoved((dead, holder) -> collect.test(dead, "dead, in queue " + holder));
+            if (rows.size() < limit) {
+                scanOwn(dead -> collect.test(dead, "dead"));
             }
             return rows;
         });
     }
 
-    private static void checkRows(int n) {
-        if (n < 1 || n > MAX_ROWS) {
-            throw new IllegalArgumentException("n is " + n + ": it must be 1 to " + MAX_ROWS);
+    private static String error(MessageStatus<EncodedMessage> dead) {
+        return Objects.requireNonNull(dead.error(), "a dead letter has at least a default error");
+    }
+
+    private static String errorId(String entered) {
+        String id = entered.strip();
+        if (!ErrorPattern.ID.matcher(id).matches()) {
+            throw new IllegalArgumentException("error must be 12 hexadecimal digits: the operation errors lists them");
         }
+        return id;
+    }
+
+    /** Passes the dead letters in the dead-letter queue, and its name, to the visitor until it returns false. */
+    private void scanMoved(BiPredicate<MessageStatus<EncodedMessage>, String> visitor) {
+        MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(name));
+        if (moved != null) {
+            CurrentCaller.authorize(Operation.BROWSE, name, moved.holder());
+            moved.scan(node.queue(moved.holder(), PayloadCodec.raw()), dead -> visitor.test(dead, moved.holder()));
+        }
+    }
+
+    /** Passes the dead letters in the queue itself to the visitor, until it returns false. It ends even if more keep dying. */
+    private void scanOwn(Predicate<MessageStatus<EncodedMessage>> visitor) {
+        var unused = queue().size(); // a read barrier
+        BulkOperations bulk = BulkOperations.of(node);
+        long end = bulk.nextMessageId(name);
+        bulk.scan(queue(), Set.of(MessageState.DEAD), 0, dead -> dead.message().id() < end && visitor.test(dead));
+    }
+
+    private static int limit(int n) {
+        if (n < 0 || n > MAX_ROWS) {
+            throw new IllegalArgumentException(
+                    "n is " + n + ": it must be 1 to " + MAX_ROWS + ", or 0 for " + DEFAULT_ROWS);
+        }
+        return n == 0 ? DEFAULT_ROWS : n;
     }
 
     /** Reads one message at a time, because messages may be much larger than their rows. */
     private List<MessageRow> rows(Set<MessageState> states, int n) {
-        checkRows(n);
+        int limit = limit(n);
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
             List<MessageStatus<EncodedMessage>> next = queue().inspect(states, 0, 1);
-            while (!next.isEmpty() && rows.size() < n) {
+            while (!next.isEmpty() && rows.size() < limit) {
                 rows.add(MessageRow.of(next.get(0)));
                 next = queue().inspect(states, next.get(0).message().id() + 1, 1);
             }
             return rows;
         });
+    }
+
+    @Override
+    public String send(String payload) {
+        if (payload.equals(DescribedBean.PREFILLED_TEXT)) {
+            throw new IllegalArgumentException("nothing was sent: the payload is still the console's placeholder");
+        }
+        byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
+        String contentType = MessageJson.contentType(null, bytes);
+        var message = new EncodedMessage(0, bytes, contentType, Map.of(), Instant.EPOCH, null);
+        return "message " + PlainErrors.call(() -> queue().send(message)) + " is in queue " + name + ", as "
+                + contentType;
     }
 
     @Override
@@ -290,7 +369,15 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public String redrive(int rate) {
-        RedriveOptions options = RedriveOptions.all().rate(rate);
+        return start(RedriveOptions.all().rate(rate));
+    }
+
+    @Override
+    public String redriveByError(String error, int rate) {
+        return start(RedriveOptions.byError(errorId(error)).rate(rate));
+    }
+
+    private String start(RedriveOptions options) {
         Consumer<String> authorize = other -> CurrentCaller.authorize(Operation.MANAGE, name, other);
         return PlainErrors.call(() -> BulkOperations.of(node)
                 .startRedrive(queue(), options, authorize)

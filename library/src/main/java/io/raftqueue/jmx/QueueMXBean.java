@@ -42,6 +42,16 @@ public interface QueueMXBean {
         return 0;
     }
 
+    /**
+     * Returns the sum of {@link #getDead} and {@link #getDeadMoved}.
+     *
+     * @since 0.5.0
+     */
+    @Description("All dead letters, in this queue and in its deadLetterQueue: errors counts them by cause")
+    default long getDeadTotal() {
+        return getDead() + getDeadMoved();
+    }
+
     @Description("Messages dead-lettered since the queue was created")
     long getDeadLettered();
 
@@ -148,10 +158,12 @@ public interface QueueMXBean {
     Map<String, String> getSettings();
 
     @Description("Lists messages from the head of the queue, with their states; removes nothing")
-    List<MessageRow> browse(@Description("The maximum number of messages to list, 1 to 1000") int n);
+    @Impact(Impact.Kind.READS)
+    List<MessageRow> browse(@Description("The maximum number of messages to list, up to 1000; 0 lists 100") int n);
 
     @Description("Lists the dead letters, with the errors of their workers; removes nothing")
-    List<MessageRow> browseDead(@Description("The maximum number of messages to list, 1 to 1000") int n);
+    @Impact(Impact.Kind.READS)
+    List<MessageRow> browseDead(@Description("The maximum number of messages to list, up to 1000; 0 lists 100") int n);
 
     /**
      * Lists dead letters like {@link io.raftqueue.DeadLetters#browseMoved}.
@@ -159,8 +171,46 @@ public interface QueueMXBean {
      * @since 0.4.0
      */
     @Description("Lists the dead letters that wait in the deadLetterQueue, with their ids there; removes nothing")
-    default List<MessageRow> browseDeadMoved(@Description("The maximum number of messages to list, 1 to 1000") int n) {
+    @Impact(Impact.Kind.READS)
+    default List<MessageRow> browseDeadMoved(
+            @Description("The maximum number of messages to list, up to 1000; 0 lists 100") int n) {
         throw new UnsupportedOperationException("browseDeadMoved");
+    }
+
+    /**
+     * Counts the dead letters by error, also those in the dead-letter queue. It reads them all.
+     *
+     * @return the lines of a table for people, the headings first; its layout may change
+     * @since 0.5.0
+     */
+    @Description("Counts the dead letters by error, also those in the deadLetterQueue; removes nothing")
+    @Impact(Impact.Kind.READS)
+    default List<String> errors() {
+        throw new UnsupportedOperationException("errors");
+    }
+
+    /**
+     * Lists the dead letters with one of the {@link #errors}, those in the dead-letter queue first.
+     *
+     * @since 0.5.0
+     */
+    @Description("Lists the dead letters with one error, also those in the deadLetterQueue; removes nothing")
+    @Impact(Impact.Kind.READS)
+    default List<MessageRow> browseByError(
+            @Description("The id of the error, as the first column of errors shows it") String error,
+            @Description("The maximum number of messages to list, up to 1000; 0 lists 100") int n) {
+        throw new UnsupportedOperationException("browseByError");
+    }
+
+    /**
+     * Sends a text, as JSON if it is valid JSON and as plain text otherwise. Refuses the text {@code String}, which consoles
+     * fill in. A retry sends it again.
+     *
+     * @since 0.5.0
+     */
+    @Description("Sends a message to this queue")
+    default String send(@Description("The body of the message: JSON, or any other text") String payload) {
+        throw new UnsupportedOperationException("send");
     }
 
     @Description("Makes a dead letter ready again, at its original position")
@@ -180,11 +230,24 @@ public interface QueueMXBean {
     }
 
     /**
+     * Starts a redrive of the dead letters with one of the {@link #errors}, and returns its status.
+     *
+     * @since 0.5.0
+     */
+    @Description("Starts to return the dead letters with one error to this queue, also those in the deadLetterQueue")
+    default String redriveByError(
+            @Description("The id of the error, as the first column of errors shows it") String error,
+            @Description("The maximum number of messages per second, or 0 for no limit") int rate) {
+        throw new UnsupportedOperationException("redriveByError");
+    }
+
+    /**
      * Lists the running redrives and the last 10 that have ended, the newest first.
      *
      * @since 0.4.0
      */
     @Description("Lists the running and recent redrives with their progress, one line each")
+    @Impact(Impact.Kind.READS)
     default List<String> redrives() {
         throw new UnsupportedOperationException("redrives");
     }
@@ -215,17 +278,21 @@ public interface QueueMXBean {
      * @since 0.3.0
      */
     @Description("Lists the consumers that hold leases, one line each")
+    @Impact(Impact.Kind.READS)
     default List<String> consumers() {
         throw new UnsupportedOperationException("consumers");
     }
 
     @Description("Permanently deletes one message, unless it is leased")
+    @Impact(Impact.Kind.DELETES)
     String delete(@Description("The id of the message, as browse shows it") long id);
 
-    @Description("Removes all ready and delayed messages, on all members, and returns how many there were")
+    @Description("Permanently deletes ALL ready and delayed messages at once, without asking, and returns their number")
+    @Impact(Impact.Kind.DELETES)
     long purge();
 
-    @Description("Removes all dead letters in this queue, on all members, and returns how many there were")
+    @Description("Permanently deletes ALL dead letters in this queue at once, without asking, and returns their number")
+    @Impact(Impact.Kind.DELETES)
     long purgeDead();
 
     @Description("Changes one setting of this queue on all members")
@@ -261,6 +328,7 @@ public interface QueueMXBean {
      * @since 0.3.0
      */
     @Description("Shows the message with a name; removes nothing")
+    @Impact(Impact.Kind.READS)
     default MessageRow find(@Description("The name with which the message was sent") String name) {
         throw new UnsupportedOperationException("find");
     }
@@ -271,6 +339,7 @@ public interface QueueMXBean {
      * @since 0.3.0
      */
     @Description("Permanently deletes the ready or delayed message with a name")
+    @Impact(Impact.Kind.DELETES)
     default String cancel(@Description("The name with which the message was sent") String name) {
         throw new UnsupportedOperationException("cancel");
     }

@@ -121,7 +121,7 @@ class NodeBeansTest {
                 .isSorted();
         assertThat(node.getOperations())
                 .extracting(MBeanOperationInfo::getName)
-                .containsExactly("deleteQueue", "join", "lead", "remove", "snapshot");
+                .containsExactly("join", "lead", "send", "snapshot", "deleteQueue", "remove");
     }
 
     @Test

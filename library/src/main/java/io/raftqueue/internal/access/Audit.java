@@ -1,5 +1,7 @@
 package io.raftqueue.internal.access;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +23,12 @@ public final class Audit {
         LOG.info("{} from {}: {}", escaped(actor), escaped(from), escaped(action));
     }
 
+    /** Describes a JMX call. The last argument of a send is its payload, and is left out. */
+    public static String jmxCall(String operation, @Nullable Object bean, List<?> arguments) {
+        List<?> shown = operation.equals("send") ? arguments.subList(0, Math.max(0, arguments.size() - 1)) : arguments;
+        return shortened("JMX " + operation + " of " + bean + (shown.isEmpty() ? "" : " with " + shown));
+    }
+
     /** Returns the text with at most three quarters of a line's length. Redacts first, so that no secret is cut in two. */
     public static String shortened(String raw) {
         String text = AccessKey.redact(Token.redact(raw));
@@ -29,7 +37,7 @@ public final class Audit {
     }
 
     /** Redacts tokens and access keys, and escapes the text to one line of ASCII, to prevent log injection. */
-    static String escaped(String raw) {
+    public static String escaped(String raw) {
         String text = AccessKey.redact(Token.redact(raw));
         var escaped = new StringBuilder();
         for (int i = 0; i < Math.min(text.length(), MAX_LENGTH); i++) {

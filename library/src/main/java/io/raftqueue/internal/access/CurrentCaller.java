@@ -19,6 +19,11 @@ public final class CurrentCaller {
         }
     }
 
+    /** Whether the call comes through the server's JMX port, which authorizes and audits it. */
+    public static boolean isSet() {
+        return CALLER.get() != null;
+    }
+
     /** Must be followed by {@link #clear} on the same thread. */
     public static void set(Operation.Caller caller) {
         CALLER.set(caller);

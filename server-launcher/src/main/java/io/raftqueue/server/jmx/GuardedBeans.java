@@ -48,6 +48,9 @@ final class GuardedBeans implements InvocationHandler {
             "getThreadCpuTime",
             "getThreadUserTime");
 
+    /** The operations of a node whose first argument is the queue that they change. */
+    private static final Set<String> NAMING_A_QUEUE = Set.of("deleteQueue", "send");
+
     private final MBeanServer beans;
     private final Supplier<AccessList> access;
     private final Client authenticated;
@@ -210,7 +213,7 @@ final class GuardedBeans implements InvocationHandler {
             checkVisible(client, bean, operation);
             changes = !isReadOnly(bean, operation);
             if (changes) {
-                boolean namesQueue = operation.equals("deleteQueue") && values.size() == 1;
+                boolean namesQueue = queue == null && NAMING_A_QUEUE.contains(operation) && !values.isEmpty();
                 authorizeChange(client, namesQueue ? String.valueOf(values.get(0)) : queue, operation);
             }
         } catch (SecurityException | InstanceNotFoundException denied) {
@@ -252,8 +255,7 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private void audit(String operation, @Nullable Object subject, List<?> arguments, Outcome outcome) {
-        String action = "JMX " + operation + " of " + subject + (arguments.isEmpty() ? "" : " with " + arguments);
-        Audit.log(authenticated.name(), from, Audit.shortened(action) + outcome.suffix);
+        Audit.log(authenticated.name(), from, Audit.jmxCall(operation, subject, arguments) + outcome.suffix);
     }
 
     private interface BeanCall {
@@ -303,7 +305,7 @@ final class GuardedBeans implements InvocationHandler {
         }
         Operation operation = switch (method) {
             case "changeSetting", "resetSetting", "extendTimeToLive" -> Operation.CONFIGURE;
-            case "cancel" -> Operation.SEND;
+            case "send", "cancel" -> Operation.SEND;
             default -> Operation.MANAGE;
         };
         operation.authorize(caller(client, queue, method), queue, null);

@@ -333,7 +333,13 @@ class SameAccessEverywhereTest {
 
     static Stream<Row> sending() {
         return Stream.of(
-                served("send", SENDERS, "+5:ready").send("5").sqsAndBatch("SendMessage", "'MessageBody':'5'"),
+                served("send", SENDERS, "+5:ready")
+                        .send("5")
+                        .jmx("send", "5")
+                        .through(
+                                "JMX send of the node",
+                                (client, subject) -> server.jmx(client, server.bean(null), "send", subject.name, "5"))
+                        .sqsAndBatch("SendMessage", "'MessageBody':'5'"),
                 served("send with a delay", SENDERS, "+5:delayed").sendDelayed(),
                 served("cancel", SENDERS, "-c:delayed")
                         .http("POST ~/messages:cancel?name=n")
@@ -444,13 +450,16 @@ class SameAccessEverywhereTest {
                 served("redrive in place", ADMINS, "-a:dead +a:ready +redrive=completed")
                         .http("POST ~/redrives?ids=#a")
                         .java(queue -> queue.deadLetters().redrive(RedriveOptions.all()))
-                        .jmx("redrive", 0),
+                        .jmx("redrive", 0)
+                        .jmx("redriveByError", RedriveOptions.errorId("no"), 0),
                 served("redrive from a dead-letter queue", ADMINS, "+a:ready +redrive=completed")
                         .redrive("$queue-dead", null)
-                        .jmx("redrive", 0),
+                        .jmx("redrive", 0)
+                        .jmx("redriveByError", RedriveOptions.errorId("no"), 0),
                 served("redrive from another team's queue", OPS, "+a:ready +redrive=completed")
                         .redrive("hr-$queue", null)
-                        .jmx("redrive", 0),
+                        .jmx("redrive", 0)
+                        .jmx("redriveByError", RedriveOptions.errorId("no"), 0),
                 served("redrive to another queue", ADMINS, "+redrive=completed").redrive("$queue-dead", "shop-dead"),
                 served("redrive to another team's queue", OPS, "+redrive=completed")
                         .redrive("$queue-dead", "payroll"),
@@ -593,6 +602,10 @@ class SameAccessEverywhereTest {
                 Map.of("shop-only", Outcome.DENIED, "reader", Outcome.SERVED).entrySet()) {
             assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "browseDeadMoved", 9))
                     .isEqualTo(expected.getValue());
+            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "errors"))
+                    .isEqualTo(expected.getValue());
+            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "browseByError", "0".repeat(12), 9))
+                    .isEqualTo(expected.getValue());
             assertThat(server.java(
                             expected.getKey(),
                             client -> client.queue(queue.name(), PayloadCodec.string())
@@ -654,13 +667,15 @@ class SameAccessEverywhereTest {
 
         try (var audit = new LoggedLines("io.raftqueue.audit")) {
             server.jmx("ops", bean, "changeSetting", "deadLetterQueue", "missing");
-            server.jmx("ops", bean, "browse", 0);
+            server.jmx("ops", bean, "browse", -1);
+            server.jmx("ops", bean, "send", "confidential");
             server.jmx("ops", server.bean(null), "deleteQueue", "no name");
 
             assertThat(audit.drain())
                     .filteredOn(line -> line.contains("JMX"))
                     .satisfiesExactly(
                             line -> assertThat(line).endsWith("with [deadLetterQueue, missing] failed"),
+                            line -> assertThat(line).endsWith("JMX send of " + bean),
                             line -> assertThat(line).endsWith("with [no name]"),
                             line -> assertThat(line).endsWith("with [no name] failed"));
         }

@@ -2,6 +2,7 @@ package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.internal.text.ErrorPattern;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -12,9 +13,6 @@ import java.util.stream.Collectors;
 /** Adds up the error groups of the parts of scans, in bounded memory. */
 final class ErrorTally {
     static final int MAX_GROUPS = 1_000;
-
-    /** With more groups than this, the quoted text of a family is taken for data, and the family for one cause. */
-    private static final int MAX_GROUPS_OF_FAMILY = 20;
 
     private final Map<String, ObjectNode> groups = new LinkedHashMap<>();
     private long omitted;
@@ -57,7 +55,7 @@ final class ErrorTally {
                 .filter(group -> group.has("familyId"))
                 .collect(Collectors.groupingBy(group -> group.path("familyId").asText()));
         families.forEach((id, members) -> {
-            if (members.size() > MAX_GROUPS_OF_FAMILY || groups.containsKey(id)) {
+            if (members.size() > ErrorPattern.MAX_GROUPS_OF_FAMILY || groups.containsKey(id)) {
                 for (ObjectNode member : members) {
                     groups.remove(member.path("id").asText());
                     member.set("id", member.remove("familyId"));

@@ -1,0 +1,270 @@
+package io.raftqueue.jmx;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RedriveOptions;
+import io.raftqueue.TestNodes;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.replica.LoggedLines;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.management.JMException;
+import javax.management.MBeanOperationInfo;
+import javax.management.MBeanParameterInfo;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import javax.management.openmbean.CompositeData;
+import org.assertj.core.api.SoftAssertions;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** An operator's daily work in JConsole, on a real node. */
+class ConsoleTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final ConditionFactory SOON =
+            await().atMost(WAIT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5));
+    private static final MBeanServer SERVER = ManagementFactory.getPlatformMBeanServer();
+
+    /** What JConsole puts into the field of a parameter, by its type. */
+    private static final Map<String, Object> PREFILLED =
+            Map.of("int", 0, "long", 0L, "boolean", true, "java.lang.String", "String");
+
+    private static RaftNode node;
+
+    private final String name = "q" + UUID.randomUUID();
+    private final RaftQueue<String> orders = node.queue(name, PayloadCodec.string());
+    private final RaftQueue<String> parked = node.queue(name + "-dead", PayloadCodec.string());
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = TestNodes.temporary();
+        node.awaitReady(WAIT);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @AfterEach
+    void deleteQueues() {
+        node.queues().forEach(queue -> node.deleteQueue(queue.name()).join());
+    }
+
+    private static ObjectName nodeBean() throws JMException {
+        return new ObjectName("io.raftqueue:type=Node,node=" + node.id());
+    }
+
+    private ObjectName queueBean() throws JMException {
+        var bean = new ObjectName("io.raftqueue:type=Queue,node=" + node.id() + ",name=" + name);
+        SOON.until(() -> SERVER.isRegistered(bean));
+        return bean;
+    }
+
+    private static Object invoke(ObjectName bean, String operation, Object... arguments) throws JMException {
+        MBeanOperationInfo info = Stream.of(SERVER.getMBeanInfo(bean).getOperations())
+                .filter(each -> each.getName().equals(operation))
+                .findFirst()
+                .orElseThrow();
+        String[] types =
+                Stream.of(info.getSignature()).map(MBeanParameterInfo::getType).toArray(String[]::new);
+        return SERVER.invoke(bean, operation, arguments, types);
+    }
+
+    private void fail(String payload, String error) {
+        orders.send(payload);
+        orders.leaseAsync(WAIT).join().reject(error);
+    }
+
+    private void moveDeadLetters(int count) {
+        parked.configure(settings -> settings.maxMessages(count));
+        orders.configure(settings -> settings.deadLetterQueue(parked.name()));
+        SOON.until(() -> parked.size() == count);
+    }
+
+    private static List<String> cells(Object table) {
+        return Stream.of((String[]) table)
+                .map(line -> line.strip().replaceAll(" {2,}", "|"))
+                .toList();
+    }
+
+    @Test
+    void everyOperationWorksWithThePrefilledValuesOrSaysWhatToEnter() throws JMException {
+        fail("a", "no customer");
+        var softly = new SoftAssertions();
+        List<String> worked = new ArrayList<>();
+        assertThat(SERVER.isRegistered(queueBean())).isTrue();
+
+        for (ObjectName bean : SERVER.queryNames(new ObjectName("io.raftqueue:node=" + node.id() + ",*"), null)) {
+            boolean leftOver = bean.getKeyProperty("name") != null && !bean.equals(queueBean());
+            for (var operation : leftOver
+                    ? new MBeanOperationInfo[0]
+                    : SERVER.getMBeanInfo(bean).getOperations()) {
+                Object[] values = Stream.of(operation.getSignature())
+                        .map(parameter -> PREFILLED.get(parameter.getType()))
+                        .toArray();
+                Throwable refusal = catchThrowable(() -> invoke(bean, operation.getName(), values));
+                if (refusal == null) {
+                    worked.add(operation.getName());
+                } else {
+                    MBeanParameterInfo first = operation.getSignature()[0];
+                    softly.assertThat(refusal.getCause().getMessage())
+                            .as(operation.getName())
+                            .containsIgnoringCase("for " + first.getName() + ", enter " + first.getDescription());
+                }
+            }
+        }
+
+        softly.assertThat(worked).contains("browse", "browseDead", "browseDeadMoved", "errors", "redrive");
+        softly.assertThat(worked).doesNotContain("send", "join", "remove", "lead");
+        softly.assertAll();
+    }
+
+    @Test
+    void thePrefilledLimitListsMessages() throws JMException {
+        fail("a", "no customer");
+
+        assertThat((CompositeData[]) invoke(queueBean(), "browseDead", 0)).hasSize(1);
+    }
+
+    /** JConsole shows an array of strings as one table, but composite data one row at a time. */
+    @Test
+    void oneTableShowsAllQueues() throws JMException {
+        fail("a", "no customer");
+        fail("b", "no customer");
+        moveDeadLetters(1);
+        orders.configure(settings -> settings.maxMessages(1).paused(true));
+        orders.send("c");
+        orders.deadLetters().redrive(RedriveOptions.all().moved(true));
+
+        String[] table = (String[]) SERVER.getAttribute(nodeBean(), "Queues");
+
+        assertThat(cells(table))
+                .satisfiesExactly(
+                        line -> assertThat(line).isEqualTo("QUEUE|READY|LEASED|DELAYED|DEAD|OLDEST|STATE"),
+                        line -> assertThat(line).matches(name + "\\|1\\|0\\|0\\|2\\|\\w+\\|paused, redriving"),
+                        line -> assertThat(line).matches(name + "-dead\\|1\\|0\\|0\\|0\\|\\w+"));
+        assertThat(table[1].indexOf("paused")).isEqualTo(table[0].indexOf("STATE"));
+        assertThat(SERVER.getAttribute(queueBean(), "DeadTotal")).isEqualTo(2L);
+    }
+
+    @Test
+    void aSendCreatesItsQueueAndTellsJsonFromText() throws JMException {
+        assertThat(invoke(nodeBean(), "send", name, "{\"id\": 7}")).asString().contains("application/json");
+        assertThat(invoke(queueBean(), "send", "grüß dich")).asString().contains("text/plain");
+
+        assertThat(node.queue(name, Object.class).poll()).isEqualTo(Map.of("id", 7));
+        assertThat(orders.poll()).isEqualTo("grüß dich");
+    }
+
+    @Test
+    void deadLettersAreCountedListedAndRedrivenByError() throws JMException {
+        fail("a", "no customer 1");
+        fail("b", "HTTP 503 from billing");
+        fail("c", "no customer 22");
+        moveDeadLetters(2);
+        String customer = RedriveOptions.errorId("no customer 3");
+        String billing = RedriveOptions.errorId("HTTP 503 from billing");
+
+        assertThat(cells(invoke(queueBean(), "errors")))
+                .containsExactly(
+                        "ERROR|COUNT|TEXT", customer + "|2|no customer #", billing + "|1|HTTP 503 from billing");
+        assertThat((CompositeData[]) invoke(queueBean(), "browseByError", " " + customer + " ", 0))
+                .extracting(row -> row.get("payload") + ": " + row.get("state"))
+                .containsExactly("a: dead, in queue " + parked.name(), "c: dead");
+        assertThat((CompositeData[]) invoke(queueBean(), "browseByError", customer, 1))
+                .hasSize(1);
+
+        orders.configure(settings -> settings.maxMessages(9));
+        invoke(queueBean(), "redriveByError", billing, 0);
+
+        SOON.until(() -> orders.deadLetters().redrives().get(0).hasEnded());
+        assertThat(orders.browse(9)).map(Message::payload).containsExactly("b");
+    }
+
+    @Test
+    void operationsThatDeleteComeLastAndSaySo() throws JMException {
+        orders.send("a");
+        List<MBeanOperationInfo> all =
+                Arrays.asList(SERVER.getMBeanInfo(queueBean()).getOperations());
+
+        assertThat(all.subList(all.size() - 4, all.size()))
+                .allMatch(operation -> operation.getDescription().startsWith("Permanently deletes"))
+                .map(MBeanOperationInfo::getName)
+                .containsExactly("cancel", "delete", "purge", "purgeDead");
+    }
+
+    @Test
+    void everyDeletionIsAWarningWithItsResult() throws JMException {
+        fail("dead", "no customer");
+        List<Long> ids = orders.sendAll(List.of("a", "b", "c"));
+        ObjectName bean = queueBean();
+
+        try (var log = new LoggedLines("io.raftqueue.jmx")) {
+            invoke(bean, "delete", ids.get(0));
+            invoke(bean, "purge");
+            invoke(bean, "purgeDead");
+            invoke(nodeBean(), "deleteQueue", name);
+
+            assertThat(log.drain())
+                    .satisfiesExactly(
+                            line -> assertThat(line).startsWith("WARN JMX delete of " + bean + " with [" + ids.get(0)),
+                            line -> assertThat(line).isEqualTo("WARN JMX purge of " + bean + " returned: 2"),
+                            line -> assertThat(line).isEqualTo("WARN JMX purgeDead of " + bean + " returned: 1"),
+                            line -> assertThat(line).startsWith("WARN JMX deleteQueue of " + nodeBean()));
+        }
+    }
+
+    @Test
+    void everyOperationThatChangesAnythingIsAudited() throws JMException {
+        orders.send("a");
+        for (ObjectName bean : List.of(nodeBean(), queueBean())) {
+            for (MBeanOperationInfo operation : SERVER.getMBeanInfo(bean).getOperations()) {
+                Object[] values = Stream.of(operation.getSignature())
+                        .map(parameter -> PREFILLED.get(parameter.getType()))
+                        .toArray();
+                try (var audit = new LoggedLines("io.raftqueue.audit")) {
+                    Throwable refusal = catchThrowable(() -> invoke(bean, operation.getName(), values));
+
+                    assertThat(audit.drain())
+                            .as(operation.getName())
+                            .hasSize(operation.getImpact() == MBeanOperationInfo.INFO ? 0 : 1)
+                            .allMatch(line -> line.contains("JMX " + operation.getName() + " of " + bean))
+                            .allMatch(line -> line.endsWith(" failed") == (refusal != null));
+                }
+            }
+        }
+    }
+
+    @Test
+    void noPayloadIsLogged() throws JMException {
+        orders.configure(settings -> settings.maxMessages(1));
+        ObjectName bean = queueBean();
+
+        try (var log = new LoggedLines("io.raftqueue")) {
+            invoke(bean, "send", "confidential");
+            assertThatThrownBy(() -> invoke(nodeBean(), "send", name, "confidential"))
+                    .hasMessageContaining("is full");
+
+            assertThat(log.drain())
+                    .noneMatch(line -> line.contains("confidential"))
+                    .filteredOn(line -> line.contains("JMX send"))
+                    .hasSize(2);
+        }
+    }
+}
