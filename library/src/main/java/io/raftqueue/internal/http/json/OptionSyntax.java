@@ -88,7 +88,9 @@ public interface OptionSyntax<V> {
 
         @Override
         public Integer fromJson(String name, byte[] json) throws IOException {
-            return Integer.valueOf(literal(name, json, "[0-9]", "a whole number from 0 to 9"));
+            return literal(name, json, "[0-9](\\.0+)?", "a whole number from 0 to 9")
+                            .charAt(0)
+                    - '0';
         }
 
         @Override

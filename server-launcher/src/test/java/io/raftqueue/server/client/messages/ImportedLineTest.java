@@ -128,4 +128,11 @@ class ImportedLineTest {
 
         assertThat(ImportedLine.parse(line.getBytes(UTF_8)).kind()).isEqualTo(ImportedLine.Kind.SETTINGS);
     }
+
+    /** pandas writes a column of whole numbers this way if some lines lack it. */
+    @Test
+    void aPriorityMayHaveADecimalPoint() throws IOException {
+        assertThat(parse("ready", "\"priority\":3.0").options().priority()).isEqualTo(3);
+        assertThatThrownBy(() -> parse("ready", "\"priority\":3.5")).hasMessageContaining("a whole number");
+    }
 }
