@@ -72,8 +72,6 @@ class InterfaceParityTest {
                     "RaftQueue.pipelined",
                     "RaftQueue.ack",
                     "RaftQueue.settle"),
-            "the attribute Ready shows it",
-            List.of("RaftQueue.size"),
             "JMX has no streams",
             List.of("RaftNode.backup"),
             "a property of the handle, not of the queue",

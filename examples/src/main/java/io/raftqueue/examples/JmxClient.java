@@ -91,6 +91,9 @@ public final class JmxClient {
         if (value instanceof CompositeData[] rows) {
             return Arrays.stream(rows).map(JmxClient::fields).collect(Collectors.joining(""));
         }
+        if (value instanceof String[] lines) {
+            return "\n    " + String.join("\n    ", lines);
+        }
         if (value instanceof TabularData map) {
             return map.values().stream()
                     .map(CompositeData.class::cast)

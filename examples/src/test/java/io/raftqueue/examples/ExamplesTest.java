@@ -271,6 +271,7 @@ class ExamplesTest {
                             .contains(
                                     "io.raftqueue:type=Node,node=" + node.id(),
                                     "Summary = ",
+                                    "READY  LEASED",
                                     "name=orders",
                                     "Depth = 1"));
         }

@@ -56,6 +56,9 @@ class JmxIT {
                             }))
                     .hasStackTraceContaining("no RaftQueue node responds at localhost:");
         }
-        assertThat(node.warnings()).isEmpty();
+        assertThat(node.warnings())
+                .singleElement()
+                .asString()
+                .endsWith("WARN JMX purge of io.raftqueue:type=Queue,node=node01,name=default returned: 1");
     }
 }
