@@ -57,7 +57,7 @@ class SimulationMutantsTest {
                 "queue/LeasedRuns",
                 "new HeadRun(List.of(next), 1, next.bytes)",
                 "new HeadRun(List.of(next), 1, 0)"),
-        RUNS_ARE_SCANNED_BEYOND_THEIR_END(NODES, "queue/LeasedRuns", "message.id > runEnd", "runEnd == 0"),
+        RUNS_ARE_FOUND_BY_A_SCAN(NODES, "queue/LeasedRuns", "queue.tracked.nextInRun(runEnd, next)", "next + 1"),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(
                 NODES,
                 "queue/RedrivePage",

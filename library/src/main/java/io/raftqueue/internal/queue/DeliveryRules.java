@@ -371,6 +371,9 @@ final class DeliveryRules {
 
     /** A late ack for the rest of an expired run would leave the repeated message as the last one to be handled. */
     private static void fenceExpiredAfter(QueueData queue, TrackedMessage repeated) {
+        if (find(queue, new Delivery(repeated.id, repeated.entry)) == null) {
+            return; // an earlier message of this lease has fenced it, and the rest
+        }
         for (TrackedMessage message : LeasedRuns.after(queue, repeated.id, repeated.entry, repeated.runEnd)) {
             if (message.state != StoredState.LEASED) {
                 message.fence();

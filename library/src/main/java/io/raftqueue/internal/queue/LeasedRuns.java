@@ -55,10 +55,17 @@ final class LeasedRuns {
         if ((first == null ? queue.range().firstId() : first.id) < ends.getOrDefault(0L, 0L)) {
             return new HeadRun(List.of(), 0, 0); // a lower priority, and the ids of a run must ascend
         }
-        HeadRun head = queue.headRun(max, maxBytes, time);
-        int ungrouped =
-                (int) head.tracked().stream().takeWhile(each -> each.group == 0).count();
-        return ungrouped == head.tracked().size() ? head : queue.headRun(ungrouped, maxBytes, time);
+        // The limit doubles, so that a grouped message after a few others does not cost a look at all that follow it.
+        for (int limit = first == null ? max : Math.min(max, 2); ; limit = Math.min(max, 2 * limit)) {
+            HeadRun head = queue.headRun(limit, maxBytes, time);
+            int ungrouped = (int)
+                    head.tracked().stream().takeWhile(each -> each.group == 0).count();
+            if (ungrouped < head.tracked().size()) {
+                return queue.headRun(ungrouped, maxBytes, time);
+            } else if (ungrouped < limit || limit == max) {
+                return head;
+            }
+        }
     }
 
     /**
@@ -92,11 +99,10 @@ final class LeasedRuns {
     /** Returns the messages after this one in its run whose deliveries can still be settled. */
     static List<TrackedMessage> after(QueueData queue, long id, long entry, long runEnd) {
         List<TrackedMessage> later = new ArrayList<>();
-        for (TrackedMessage message : queue.tracked.from(MessageTable.OPEN_DELIVERY, id + 1)) {
-            if (message.id > runEnd) {
-                break;
-            }
-            if (message.entry == entry && message.runEnd == runEnd) {
+        for (long next = id; next < runEnd; ) {
+            next = queue.tracked.nextInRun(runEnd, next);
+            TrackedMessage message = queue.tracked.find(next);
+            if (message != null && message.hasOpenDelivery() && message.entry == entry && message.runEnd == runEnd) {
                 later.add(message);
             }
         }

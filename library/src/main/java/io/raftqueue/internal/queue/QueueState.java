@@ -389,8 +389,8 @@ public final class QueueState {
     }
 
     /**
-     * Returns how often the current queues have looked up a tracked message since their last purge. It measures the work of
-     * an entry without a clock, and is not replicated.
+     * Returns how often the current queues have looked up a tracked message. It measures the work of an entry without a
+     * clock, and is not replicated.
      */
     long trackedReads() {
         return queues.all().stream().mapToLong(queue -> queue.tracked.reads()).sum();

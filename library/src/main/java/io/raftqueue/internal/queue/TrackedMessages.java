@@ -35,7 +35,11 @@ final class TrackedMessages {
 
     private MessageTable live;
     private Groups groups = new Groups();
+    private RunIndex runs = new RunIndex();
     private NameIndex names;
+
+    /** The reads of the tables that purges have replaced. */
+    private long earlierReads;
 
     private final int[] counts = new int[STATE_COUNT];
     private int available;
@@ -106,6 +110,7 @@ final class TrackedMessages {
      */
     long heapBytes() {
         long bytes = live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
+        bytes += runs.heapBytes();
         return Math.max(bytes, (bytes + (long) FAILURE_BYTES * live.undelivered()) * 3 / 4);
     }
 
@@ -135,7 +140,7 @@ final class TrackedMessages {
 
     /** See {@link QueueState#trackedReads}. */
     long reads() {
-        return live.reads() + dead.reads();
+        return earlierReads + live.reads() + dead.reads();
     }
 
     /** See {@link MessageTable#forEachSecondaryBodyBelow}. */
@@ -153,6 +158,11 @@ final class TrackedMessages {
     @Nullable
     TrackedMessage nextInGroup(long group, long afterId) {
         return live.find(groups.nextUnleased(group, afterId));
+    }
+
+    /** See {@link RunIndex#next}. */
+    long nextInRun(long runEnd, long afterId) {
+        return runs.next(runEnd, afterId);
     }
 
     /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
@@ -237,7 +247,9 @@ final class TrackedMessages {
         from(MessageTable.tag(StoredState.LEASED), 0).forEach(leased::add);
         MessageTable removed = live;
         live = new MessageTable(queueUid);
+        earlierReads += removed.reads();
         groups = new Groups();
+        runs = new RunIndex();
         names = new NameIndex(live);
         Arrays.setAll(counts, state -> StoredState.of(state).isDead() ? counts[state] : 0);
         available = 0;
@@ -271,6 +283,7 @@ final class TrackedMessages {
         TrackedMessage wasLive = before == null || before.state.isDead() ? null : before;
         TrackedMessage isLive = after == null || after.state.isDead() ? null : after;
         names.update(wasLive, isLive);
+        runs.update(id, wasLive, isLive);
         long group = isLive != null ? isLive.group : wasLive != null ? wasLive.group : 0;
         boolean unblocked = group == 0 || updateGroup(group, id, wasLive, isLive) == id;
         if (before != null) {

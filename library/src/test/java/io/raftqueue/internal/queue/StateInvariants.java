@@ -99,7 +99,7 @@ public final class StateInvariants {
                 Command command = commands.get(i);
                 List<Fetched> fetched = fetched(applied.results().get(i));
                 allowedReads += READS_PER_MESSAGE * (1 + namedMessages(command) + fetched.size());
-                allowedReads += scannedForRuns(command, fetched);
+                allowedReads += READS_PER_MESSAGE * restOfRuns(command, fetched);
                 checkOwnCommand(command);
                 if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
                     checkFetchBytes(command, fetched);
@@ -226,20 +226,24 @@ public final class StateInvariants {
     }
 
     /**
-     * Known limitation: to find the rest of a run that is returned or redelivered, the state reads all open deliveries up to
-     * its end, also those of other runs. That is quadratic if groups are interleaved.
+     * Returns the number of later messages in the runs of those that are returned or redelivered. Their deliveries end too,
+     * although their state may stay the same.
      */
-    private long scannedForRuns(Command command, List<Fetched> fetched) {
+    private long restOfRuns(Command command, List<Fetched> fetched) {
         Stream<MessageId> returned = command instanceof DeliveryCommand.Nack nack
                 ? nack.deliveries().stream().map(each -> new MessageId(nack.queueUid(), each.id()))
                 : fetched.stream().map(Fetched::message);
-        return returned
-                .filter(message -> runEnds.getOrDefault(message, 0L) > message.id())
-                .collect(Collectors.toMap(runEnds::get, message -> runEnds.get(message) - message.id(), Math::max))
-                .values()
-                .stream()
-                .mapToLong(Long::longValue)
-                .sum();
+        Map<MessageId, Long> firstByRun = returned.filter(message -> runEnds.getOrDefault(message, 0L) > message.id())
+                .collect(Collectors.toMap(this::endOfRun, MessageId::id, Math::min));
+        return firstByRun.isEmpty()
+                ? 0
+                : runEnds.keySet().stream()
+                        .filter(message -> message.id() > firstByRun.getOrDefault(endOfRun(message), Long.MAX_VALUE))
+                        .count();
+    }
+
+    private MessageId endOfRun(MessageId message) {
+        return new MessageId(message.queueUid(), runEnds.get(message));
     }
 
     /** The cleaner, the mover of dead letters and redrives share the log with senders, so each command is small. */
