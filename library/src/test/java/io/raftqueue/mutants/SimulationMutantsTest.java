@@ -55,7 +55,7 @@ class SimulationMutantsTest {
         RUNS_IGNORE_THE_BYTES_OF_A_FETCH(
                 NODES,
                 "queue/LeasedRuns",
-                "new HeadRun(List.of(next), 1, next.bytes)",
+                "new HeadRun(List.of(next), 1, next.fetchBytes())",
                 "new HeadRun(List.of(next), 1, 0)"),
         RUNS_ARE_FOUND_BY_A_SCAN(NODES, "queue/LeasedRuns", "queue.tracked.nextInRun(runEnd, next)", "next + 1"),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(

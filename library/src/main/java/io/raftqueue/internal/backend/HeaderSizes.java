@@ -2,6 +2,7 @@ package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.EncodedMessages;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -19,11 +20,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A member learns from every entry that it applies. It has not seen the messages of a snapshot, and may have
  * forgotten those that return to the head, such as requeued dead letters. So it takes only as many of them at once as
  * it could hold if all had the largest headers. Leases need no such caution, because their excess can be released
- * unread: see {@link Tally}. Thread-safe.
+ * unread: see {@link Tally}.
+ *
+ * <p>Before level 9, the state may underestimate the payloads of messages that have been leased, and the same two measures
+ * bound those. Thread-safe.
  */
 public final class HeaderSizes {
-    /** The limit for the headers of one fetch. */
+    /** The limit for the headers of one fetch, and that for its payloads. */
     private static final long MAX_FETCH_BYTES = 4 << 20;
+
+    /** The default limit for one payload. */
+    private static final long LARGE_PAYLOAD_BYTES = 1 << 20;
 
     /** Headers up to this size cannot exceed the limit, even in the largest fetch. */
     private static final long NEGLIGIBLE_BYTES = 4 << 10;
@@ -63,6 +70,8 @@ public final class HeaderSizes {
 
     private final Function<String, @Nullable ReplicatedQueueStats> stats;
     private final int maxUnseenMessages;
+    private final long maxEstimatedMessages;
+    private volatile boolean estimatesPayloads;
     private final Map<String, Note> large = new ConcurrentHashMap<>();
     private final Map<String, Note> unseen = new ConcurrentHashMap<>();
     private volatile int sweepAt = MIN_SWEEP_SIZE;
@@ -72,6 +81,12 @@ public final class HeaderSizes {
         this.stats = stats;
         this.maxUnseenMessages =
                 (int) Math.min(Integer.MAX_VALUE, Math.max(SAFE_MESSAGES, heap / 16 / MessageBody.MAX_METADATA_LENGTH));
+        this.maxEstimatedMessages = Math.max(MAX_FETCH_BYTES, heap / 16) / LARGE_PAYLOAD_BYTES;
+    }
+
+    /** Tells a member's instance the format level of its state. */
+    public void setLevel(int level) {
+        estimatesPayloads = level < CommandCodec.LEVEL_9;
     }
 
     /** Returns the approximate heap use of a decoded message's headers. */
@@ -86,7 +101,17 @@ public final class HeaderSizes {
         if (!leases && wanted > maxUnseenMessages && current(unseen, queue) != null) {
             limit = Math.min(limit, maxUnseenMessages);
         }
+        if (!leases && estimatesPayloads && mayRedeliver(stats.apply(queue))) {
+            limit = Math.min(limit, maxEstimatedMessages);
+        }
         return (int) Math.max(1, Math.min(wanted, limit));
+    }
+
+    /** Whether a message that has been leased may be ready by the time that a take is applied. */
+    private static boolean mayRedeliver(@Nullable ReplicatedQueueStats queue) {
+        ReplicatedQueueStats.Deliveries held =
+                queue == null ? ReplicatedQueueStats.Deliveries.NONE : queue.deliveries();
+        return held.headTracked() || held.leased() > 0 || held.delayed() > 0 || held.dead() > 0;
     }
 
     /** Returns the memory to reserve for the headers of a fetch of up to this many messages. */
@@ -153,7 +178,7 @@ public final class HeaderSizes {
         if (tally.largest > NEGLIGIBLE_BYTES
                 && tally.total > MAX_FETCH_BYTES / 8
                 && stats.apply(queue) != null
-                && (tally.isFull() || current(large, queue) == null)) {
+                && (tally.total > MAX_FETCH_BYTES || current(large, queue) == null)) {
             note(queue, 0, tally.largest, 2 * MAX_FETCH_BYTES);
         }
     }
@@ -171,15 +196,17 @@ public final class HeaderSizes {
         }
     }
 
-    /** Adds up the headers of messages while they are read. Not thread-safe. */
+    /** Adds up the headers and payloads of messages while they are read. Not thread-safe. */
     public static final class Tally {
         private long largest;
         private long total;
+        private long payloads;
 
         public void add(MessageBody message) {
             long bytes = of(message);
             largest = Math.max(largest, bytes);
             total += bytes;
+            payloads += message.size();
         }
 
         /**
@@ -187,7 +214,7 @@ public final class HeaderSizes {
          * member answers a client's retry with the same ones.
          */
         public boolean isFull() {
-            return total > MAX_FETCH_BYTES;
+            return total > MAX_FETCH_BYTES || payloads > MAX_FETCH_BYTES;
         }
     }
 }

@@ -51,8 +51,12 @@ public final class MessageCodec {
     }
 
     public static int encodedSize(MessageBody message) {
-        int size = 1 + WireWriter.varintSize(zigzag(message.sentAtMillis())) + message.size();
-        size += wellKnown(message.contentType()) > 0 ? 1 : 1 + WireWriter.stringSize(message.contentType());
+        return 1 + WireWriter.varintSize(zigzag(message.sentAtMillis())) + metadataSize(message) + message.size();
+    }
+
+    /** Returns the encoded size of the content type, the headers and the key. */
+    public static int metadataSize(MessageBody message) {
+        int size = wellKnown(message.contentType()) > 0 ? 1 : 1 + WireWriter.stringSize(message.contentType());
         if (!message.headers().isEmpty()) {
             size += WireWriter.varintSize(message.headers().size());
             for (Map.Entry<String, String> header : message.headers().entrySet()) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayDeque;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * bucket also counts as the average. A {@link TrackedMessage} leaves a hole: it keeps its position but is excluded from
  * the averages.
  *
+ * <p>From level 9 on, up to a few thousand {@linkplain BacklogBucket#isLarge large} messages keep a bucket each, so that
+ * they keep their sizes and do not count for their small neighbors.
+ *
  * <p>The first release merges buckets by message count alone. All members do the same until every member supports a
  * level above 1: if one rejected a send that another accepted, their states would diverge permanently.
  */
@@ -43,6 +47,9 @@ final class Backlog {
      */
     private static final int MESSAGE_SHARE = 16;
 
+    /** Its own, one for the small messages behind it, and one so that merges stay infrequent. */
+    private static final int BUCKETS_PER_LARGE = 3;
+
     /** The bucket limit at level 1. */
     static final int MAX_LEVEL_1_BUCKETS = 128;
 
@@ -58,6 +65,11 @@ final class Backlog {
 
     private long messages;
     private long totalBytes;
+    private long metadataBytes;
+
+    /** The number of buckets that are one large message; not maintained at level 1. */
+    private long large;
+
     private long newestSentAt;
 
     /**
@@ -97,6 +109,11 @@ final class Backlog {
         return totalBytes;
     }
 
+    /** See {@link BodyQueue#metadataBytes}. */
+    long metadataBytes() {
+        return metadataBytes;
+    }
+
     /** Returns the send time of the oldest message, or 0 if the backlog is empty. */
     long oldestSentAt() {
         return buckets.isEmpty() ? 0 : buckets.getFirst().sentAt;
@@ -105,23 +122,39 @@ final class Backlog {
     /**
      * @param hasByteLimit whether the queue has a byte limit
      */
-    void add(long size, long sentAtMillis, boolean hasByteLimit) {
+    void add(long size, int metadataSize, long sentAtMillis, boolean hasByteLimit) {
         search = null;
         if (bucketSize > 0) {
             addAtLevel1(size, sentAtMillis);
+            totalBytes += size;
         } else {
             long limit = budget.limitFor(chargedBuckets, hasByteLimit);
-            if (buckets.size() >= limit) {
+            long spare = limit == MAX_BUCKETS ? budget.spareFor(chargedBuckets) : 0;
+            if (buckets.size() >= limit + Math.min(spare, BUCKETS_PER_LARGE * large)) {
                 merge(
                         totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
-                        messages / (limit * MESSAGE_SHARE / MAX_BUCKETS));
+                        messages / (limit * MESSAGE_SHARE / MAX_BUCKETS),
+                        BUCKETS_PER_LARGE * large <= spare);
             }
-            buckets.add(new BacklogBucket(1, size, sentAtMillis));
+            var bucket = new BacklogBucket(1, size, sentAtMillis);
+            bucket.metadataBytes = metadataSize;
+            buckets.add(bucket);
+            count(bucket, 1);
         }
         messages++;
-        totalBytes += size;
         newestSentAt = sentAtMillis;
         updateBudget();
+    }
+
+    /** Adds a bucket to the totals, or removes it. */
+    private void count(BacklogBucket bucket, int sign) {
+        totalBytes += sign * bucket.bytes;
+        metadataBytes += sign * bucket.metadataBytes;
+        large += bucket.isLarge() ? sign : 0;
+    }
+
+    private void countLarge() {
+        large = buckets.stream().filter(BacklogBucket::isLarge).count();
     }
 
     private void updateBudget() {
@@ -136,7 +169,7 @@ final class Backlog {
 
     /** Appends a hole for a tracked message. Not used at level 1. */
     void addHole(long sentAtMillis, boolean hasByteLimit) {
-        add(0, sentAtMillis, hasByteLimit);
+        add(0, 0, sentAtMillis, hasByteLimit);
         buckets.getLast().holes = 1;
     }
 
@@ -199,12 +232,12 @@ final class Backlog {
         while (remaining > 0) {
             BacklogBucket head = buckets.removeFirst();
             long removed = Math.min(remaining, head.count);
-            totalBytes -= head.bytes;
+            count(head, -1);
             if (removed < head.count) {
                 BacklogBucket next = buckets.peekFirst();
                 head.removeHead(removed, areHoles, next == null ? newestSentAt : next.sentAt);
                 head.partial = bucketSize == 0;
-                totalBytes += head.bytes;
+                count(head, 1);
                 buckets.addFirst(head);
             }
             remaining -= removed;
@@ -219,6 +252,13 @@ final class Backlog {
     /** Returns the send time of the first message in the bucket that contains the zero-based position. */
     long sentAt(long position) {
         return find(position).found.sentAt;
+    }
+
+    /** Returns an upper bound on the size of the message at the position, or {@link TrackedMessage#UNKNOWN} before level 9. */
+    long maxBytesAt(long position) {
+        return budget.recordsSizes()
+                ? Math.min(find(position).found.maxMessageBytes, CommandCodec.MAX_BATCH_BYTES)
+                : TrackedMessage.UNKNOWN;
     }
 
     /** Finds the bucket that contains the position. */
@@ -241,9 +281,9 @@ final class Backlog {
             Search at = find(from);
             BacklogBucket bucket = at.found;
             long inBucket = Math.min(position + count, at.end) - from;
-            totalBytes -= bucket.bytes;
+            count(bucket, -1);
             bucket.removeLeavingHoles(inBucket);
-            totalBytes += bucket.bytes;
+            count(bucket, 1);
             from += inBucket;
         }
     }
@@ -262,6 +302,7 @@ final class Backlog {
             head.partial = true;
             head.maxMessageBytes = Long.MAX_VALUE;
         }
+        countLarge();
     }
 
     void write(WireWriter out) {
@@ -309,10 +350,31 @@ final class Backlog {
             bucket.sentAt = previous;
             backlog.buckets.add(bucket);
             backlog.messages += count;
-            backlog.totalBytes += size;
+            backlog.count(bucket, 1);
         }
         backlog.updateBudget();
         return backlog;
+    }
+
+    /** Writes a flag; if it is set, a varint with the metadata bytes of each bucket follows. */
+    void writeMetadataBytes(WireWriter out) {
+        out.putFlag(metadataBytes > 0);
+        if (metadataBytes > 0) {
+            buckets.forEach(bucket -> out.putVarint(bucket.metadataBytes));
+        }
+    }
+
+    void readMetadataBytes(WireReader in) {
+        if (in.getFlag()) {
+            for (BacklogBucket bucket : buckets) {
+                bucket.metadataBytes = in.getVarint(0, Long.MAX_VALUE - totalBytes - metadataBytes, "metadata bytes");
+                metadataBytes += bucket.metadataBytes;
+            }
+            if (metadataBytes == 0) {
+                throw in.malformed("metadata of no bytes");
+            }
+            countLarge();
+        }
     }
 
     /** Marks the positions of these ids as holes. */
@@ -335,7 +397,7 @@ final class Backlog {
         if (buckets.size() == MAX_LEVEL_1_BUCKETS && buckets.getLast().count >= bucketSize) {
             do {
                 bucketSize <<= 1;
-                merge(Long.MAX_VALUE, bucketSize);
+                merge(Long.MAX_VALUE, bucketSize, false);
             } while (buckets.size() > MAX_LEVEL_1_BUCKETS / 2);
         }
         BacklogBucket last = buckets.peekLast();
@@ -351,12 +413,13 @@ final class Backlog {
      * Merges adjacent buckets that fit within both limits. A partially consumed bucket is never merged, so that its
      * error cannot grow.
      */
-    private void merge(long maxBytes, long maxMessages) {
+    private void merge(long maxBytes, long maxMessages, boolean keepsLarge) {
         var merged = new ArrayDeque<BacklogBucket>();
         for (BacklogBucket next : buckets) {
             BacklogBucket last = merged.peekLast();
             if (last != null
                     && !last.partial
+                    && !(keepsLarge && (last.isLarge() || next.isLarge()))
                     && last.count + next.count <= maxMessages
                     && last.bytes + next.bytes <= maxBytes) {
                 last.merge(next);
@@ -365,5 +428,6 @@ final class Backlog {
             }
         }
         buckets = merged;
+        countLarge();
     }
 }

@@ -5,8 +5,14 @@ package io.raftqueue.internal.queue;
  * counts as the average.
  */
 final class BacklogBucket {
+    /** The stored size from which a message is large. */
+    static final int LARGE_BYTES = 16 << 10;
+
     long count;
     long bytes;
+
+    /** See {@link BodyQueue#metadataBytes}; 0 before level 9. */
+    long metadataBytes;
 
     /** The size of the largest message; not stored at level 1. */
     long maxMessageBytes;
@@ -32,6 +38,11 @@ final class BacklogBucket {
         return count > 1 || partial;
     }
 
+    /** Whether this is one large message, whose size is still exact. */
+    boolean isLarge() {
+        return !sizesDiffer() && bytes + metadataBytes >= LARGE_BYTES;
+    }
+
     /** Returns how many messages are guaranteed to fit in {@code maxBytes}, counting each as the largest. */
     long countFitting(long maxBytes) {
         return maxMessageBytes == 0 ? count : Math.min(count, maxBytes / maxMessageBytes);
@@ -41,6 +52,7 @@ final class BacklogBucket {
     void merge(BacklogBucket next) {
         count += next.count;
         bytes += next.bytes;
+        metadataBytes += next.metadataBytes;
         maxMessageBytes = Math.max(maxMessageBytes, next.maxMessageBytes);
         holes += next.holes;
     }
@@ -55,7 +67,7 @@ final class BacklogBucket {
         if (areHoles) {
             holes -= positions;
         } else {
-            bytes -= share(bytes, positions, count - holes);
+            removeShare(positions);
         }
         sentAt += share(nextSentAt - sentAt, positions, count);
         count -= positions;
@@ -63,9 +75,14 @@ final class BacklogBucket {
 
     /** Removes messages and their bytes, leaving holes. */
     void removeLeavingHoles(long messages) {
-        bytes -= share(bytes, messages, count - holes);
+        removeShare(messages);
         holes += messages;
         maxMessageBytes = holes == count ? 0 : maxMessageBytes;
+    }
+
+    private void removeShare(long messages) {
+        bytes -= share(bytes, messages, count - holes);
+        metadataBytes -= share(metadataBytes, messages, count - holes);
     }
 
     /** Returns {@code total * count / of} without overflow. */

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.packed.PackedTable;
 import io.raftqueue.internal.packed.Row;
@@ -14,6 +16,12 @@ final class BodyQueue {
     /** The approximate log overhead per body. */
     private static final int FRAME_BYTES = 64;
 
+    /** The part of {@link #FRAME_BYTES} that is left for metadata. Most messages have less, and so need no record of it. */
+    private static final int METADATA_IN_FRAME = 48;
+
+    /** Bounds the work of {@link #deadBytesBelow}. */
+    private static final int MAX_SUMMED_GAPS = 1_000;
+
     // The columns of a gap.
     private static final int FIRST = 0;
     private static final int COUNT = 1;
@@ -27,7 +35,7 @@ final class BodyQueue {
     /** The runs of released bodies that follow a live one. */
     private final PackedTable gaps = PackedTable.withKey();
 
-    /** The number of bodies in the gaps, and their payload bytes. */
+    /** The number of bodies in the gaps, and the bytes of their payloads and metadata. */
     private long dead;
 
     private long deadBytes;
@@ -43,7 +51,15 @@ final class BodyQueue {
 
     /** Returns the approximate bytes of the released bodies below {@code end}, given that at most so many are live. */
     long deadBytesBelow(long end, long live) {
-        return dead == 0 ? 0 : deadBytes() / dead * Math.min(dead, Math.max(0, end - first - live));
+        long bytes = 0;
+        int summed = 0;
+        for (Row gap = gaps.first(); gap != null && gap.get(FIRST) < end; gap = gap.next()) {
+            if (summed++ == MAX_SUMMED_GAPS) {
+                return Math.max(bytes, deadBytes() / dead * Math.min(dead, Math.max(0, end - first - live)));
+            }
+            bytes += estimatedLogBytes(gap.get(COUNT), gap.get(BYTES));
+        }
+        return bytes;
     }
 
     /** Returns the bytes of released bodies that the log cannot delete yet. */
@@ -51,9 +67,15 @@ final class BodyQueue {
         return estimatedLogBytes(dead, deadBytes);
     }
 
-    /** Returns the approximate size of these bodies in the log. */
-    static long estimatedLogBytes(long bodies, long payloadBytes) {
-        return FRAME_BYTES * bodies + payloadBytes;
+    /** Returns the approximate size in the log of bodies with these bytes of payloads and metadata. */
+    static long estimatedLogBytes(long bodies, long bytes) {
+        return FRAME_BYTES * bodies + bytes;
+    }
+
+    /** Returns the bytes of the headers, content type and key in the log, or 0 if the overhead of a body covers them. */
+    static int metadataBytes(MessageBody body) {
+        int bytes = MessageCodec.metadataSize(body);
+        return bytes > METADATA_IN_FRAME ? bytes : 0;
     }
 
     private static long end(Row gap) {

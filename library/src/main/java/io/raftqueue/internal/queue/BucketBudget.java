@@ -2,13 +2,16 @@ package io.raftqueue.internal.queue;
 
 /**
  * Counts the {@link BacklogBucket}s that all backlogs hold beyond their base allowance. From level 6 on they share a
- * limit, because each bucket takes about 60 bytes of heap and a thousand queues may have a byte limit.
+ * limit, because each bucket takes about 70 bytes of heap and a thousand queues may have a byte limit.
  */
 final class BucketBudget {
-    /** The limit for all queues together, about 16 MB. */
+    /** The limit for all queues together, about 18 MB. */
     static final int MAX_BUCKETS = 4 * Backlog.MAX_EXACT_BUCKETS;
 
-    static final int BUCKET_BYTES = 60;
+    static final int BUCKET_BYTES = 68;
+
+    /** The part of the limit with which queues without a byte limit may keep large messages apart. */
+    private static final int MAX_SPARE_BUCKETS = Backlog.MAX_EXACT_BUCKETS / 2;
 
     /** With many queues, the number of buckets from which each queue is limited to {@link #CROWDED_ALLOWANCE}. */
     private static final int CROWDED_BUCKETS = 2 * Backlog.MAX_EXACT_BUCKETS;
@@ -22,9 +25,21 @@ final class BucketBudget {
     private long all;
 
     /** False before level 6. */
-    boolean shared;
+    private boolean shared;
+
+    /** See {@link Rule#RECORDS_SIZES}. */
+    private boolean recordsSizes;
 
     private long total;
+
+    void setRules(Rules rules) {
+        shared = rules.has(Rule.SHARES_BUCKET_BUDGET);
+        recordsSizes = rules.has(Rule.RECORDS_SIZES);
+    }
+
+    boolean recordsSizes() {
+        return recordsSizes;
+    }
 
     /** Returns the number of buckets charged to the budget. */
     long total() {
@@ -53,8 +68,20 @@ final class BucketBudget {
         } else if (!hasByteLimit) {
             return Backlog.MAX_BUCKETS;
         }
-        long rest = shared ? (MAX_BUCKETS - (total - beyondAllowance(buckets))) / 2 : Backlog.MAX_EXACT_BUCKETS;
+        long others = total - beyondAllowance(buckets);
+        boolean plenty = !shared || (recordsSizes && others <= MAX_BUCKETS / 2 + MAX_SPARE_BUCKETS);
+        long rest = plenty ? Backlog.MAX_EXACT_BUCKETS : (MAX_BUCKETS - others) / 2;
         int limit = (int) Math.max(Backlog.MAX_BUCKETS, Math.min(Backlog.MAX_EXACT_BUCKETS, rest));
         return limit - limit % Backlog.MAX_BUCKETS;
+    }
+
+    /**
+     * Returns how many buckets a queue with the ordinary limit may add for its large messages. It leaves half of the remainder
+     * to others.
+     *
+     * @param buckets the number that it has now
+     */
+    long spareFor(int buckets) {
+        return recordsSizes ? Math.max(0, MAX_SPARE_BUCKETS - (total - beyondAllowance(buckets))) / 2 : 0;
     }
 }

@@ -55,7 +55,7 @@ final class Cleaning {
     private static boolean coversRange(QueueData queue) {
         MessageIdRange range = queue.range();
         return queue.bodies.deadBytes()
-                >= queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.bytes());
+                >= queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
     }
 
     /** Returns the oldest live bodies of the body queue with the most dead bytes, up to one that must stay. */

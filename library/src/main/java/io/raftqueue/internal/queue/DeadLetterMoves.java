@@ -117,6 +117,9 @@ public final class DeadLetterMoves {
             return new Result.Done();
         }
         batch.queues.touched.add(to);
+        if (batch.queues.rules().has(Rule.RECORDS_SIZES)) {
+            command.moved().forEach(item -> correctSize(queue, item));
+        }
         var heldGroups = new TreeSet<Long>();
         for (int i = 0; i < command.moved().size(); i++) {
             Rewritten item = command.moved().get(i);
@@ -141,6 +144,19 @@ public final class DeadLetterMoves {
             queue.purge(message, batch.runs);
         }
         return new Result.Done();
+    }
+
+    /** Replaces an average by the real size, which decides whether the letter fits: now, and in the next search. */
+    private static void correctSize(QueueData queue, Rewritten read) {
+        TrackedMessage message = queue.tracked.find(read.id());
+        if (message != null
+                && message.bodyQueue == read.bodyQueue()
+                && message.body == read.body()
+                && message.bytes != read.content().size()) {
+            message.bytes = read.content().size();
+            message.maxBytes = 0;
+            queue.tracked.update(message);
+        }
     }
 
     /** Returns null if there is no dead-letter queue, or it was deleted or recreated as another kind. */

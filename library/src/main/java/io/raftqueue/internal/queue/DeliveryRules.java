@@ -171,7 +171,7 @@ final class DeliveryRules {
         List<Result> parts = new ArrayList<>(1);
         fetch(
                 queue,
-                take.max(),
+                take.maxBytes() > 0 && rules.has(Rule.RECORDS_SIZES) ? queue.tracked.limitTake(take.max()) : take.max(),
                 take.maxBytes(),
                 take.multiRun(),
                 Integer.MAX_VALUE,
@@ -496,7 +496,7 @@ final class DeliveryRules {
         }
         message.fence();
         if (nack.error() != null) {
-            queue.bodies.setError(message, nack.error(), slot, uids, runs);
+            queue.bodies.setError(message, nack.error(), slot, uids, runs, rules);
         }
         if (nack.nackType() == NackType.REJECT) {
             deadLetter(queue, message, StoredState.REJECTED);
@@ -573,7 +573,7 @@ final class DeliveryRules {
         if (message == null || !message.state.isDead()) {
             return new Result.Requeued(0);
         }
-        queue.bodies.replace(message, edit.message(), slot, uids, runs);
+        queue.bodies.replace(message, edit.message(), slot, uids, runs, rules);
         requeue(queue, message);
         return new Result.Requeued(1);
     }

@@ -43,7 +43,7 @@ final class LeasedRuns {
                 && next.state == StoredState.READY
                 && !next.hasExpired(time)
                 && !DeliveryRules.isExhausted(queue, next);
-        return next != null && deliverable ? new HeadRun(List.of(next), 1, next.bytes) : null;
+        return next != null && deliverable ? new HeadRun(List.of(next), 1, next.fetchBytes()) : null;
     }
 
     /** Returns the first messages of the head that belong together: one with a group, or several without. */

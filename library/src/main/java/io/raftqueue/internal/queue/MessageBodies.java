@@ -69,17 +69,21 @@ final class MessageBodies {
     }
 
     /** Records that a body of the range was rewritten, and releases the old copy. */
-    void rewriteInRange(long id, Rewritten rewritten, int slot, LongSupplier uids, ChangeRuns runs) {
-        StoredMessage old = locate(id);
+    void rewriteInRange(Rewritten rewritten, int slot, BatchContext batch) {
+        StoredMessage old = locate(rewritten.id());
         if (old.bodyQueue() == rewritten.bodyQueue() && old.body() == rewritten.body()) {
-            moved.recordMove(id, secondary.add(slot, uids, runs));
-            releaseOne(old.bodyQueue(), old.body(), rewritten.content().size(), runs);
+            moved.recordMove(rewritten.id(), secondary.add(slot, batch.uids, batch.runs));
+            releaseOne(old.bodyQueue(), old.body(), storedBytes(rewritten.content(), batch.queues.rules()), batch.runs);
         }
+    }
+
+    private static int storedBytes(MessageBody body, Rules rules) {
+        return body.size() + rules.metadataBytes(body);
     }
 
     /** Releases the bodies of a tracked message that was removed from the queue. */
     void release(TrackedMessage message, ChangeRuns runs) {
-        releaseOne(message.bodyQueue, message.body, message.bytes, runs);
+        releaseOne(message.bodyQueue, message.body, message.bytes + message.metadataBytes, runs);
         releaseError(message, runs);
     }
 
@@ -97,21 +101,21 @@ final class MessageBodies {
     }
 
     /** Stores an error text with the message, replacing any earlier one. */
-    void setError(TrackedMessage message, MessageBody text, int slot, LongSupplier uids, ChangeRuns runs) {
+    void setError(TrackedMessage message, MessageBody text, int slot, LongSupplier uids, ChangeRuns runs, Rules rules) {
         long before = message.errorBody;
         long bytes = message.errorBytes;
         message.errorBody = secondary.add(slot, uids, runs);
-        message.errorBytes = text.size();
+        message.errorBytes = storedBytes(text, rules);
         if (before > 0) {
             releaseOne(secondary.uid(), before, bytes, runs);
         }
     }
 
     /** Replaces the body of a dead letter, and releases the old one. */
-    void replace(TrackedMessage message, MessageBody edited, int slot, LongSupplier uids, ChangeRuns runs) {
+    void replace(
+            TrackedMessage message, MessageBody edited, int slot, LongSupplier uids, ChangeRuns runs, Rules rules) {
         rewrite(message, message.bodyQueue, message.body, slot, uids, runs);
-        message.bytes = edited.size();
-        message.sentAtMillis = edited.sentAtMillis();
+        message.setContent(edited, rules);
         if (message.priority == 0 && message.name == null) {
             message.group = Groups.hash(edited.group());
         }
@@ -122,7 +126,7 @@ final class MessageBodies {
         if (message.bodyQueue == bodyQueue && message.body == body) {
             message.body = secondary.add(slot, uids, runs);
             message.bodyQueue = secondary.uid();
-            releaseOne(bodyQueue, body, message.bytes, runs);
+            releaseOne(bodyQueue, body, message.bytes + message.metadataBytes, runs);
         } else if (message.errorBody == body && secondary.uid() == bodyQueue) {
             message.errorBody = secondary.add(slot, uids, runs);
             releaseOne(bodyQueue, body, message.errorBytes, runs);

@@ -16,7 +16,7 @@ final class MessageIdRange {
     /** Added to the hole count in a snapshot if any message has a TTL. */
     private static final long HAS_EXPIRY_FLAG = 1L << 32;
 
-    /** The messages that a range had: the ids below {@code endId} except for the holes, and their payload bytes. */
+    /** The messages that a range had: the ids below {@code endId} except for the holes, and their {@link #storedBytes}. */
     record Removed(long firstId, long endId, IdRuns holes, long bytes) {}
 
     private long firstId;
@@ -84,6 +84,11 @@ final class MessageIdRange {
         return backlog.bytes();
     }
 
+    /** Returns the bytes of the payloads and their {@linkplain BodyQueue#metadataBytes metadata}. */
+    long storedBytes() {
+        return backlog.bytes() + backlog.metadataBytes();
+    }
+
     long oldestSentAt() {
         return backlog.oldestSentAt();
     }
@@ -92,11 +97,11 @@ final class MessageIdRange {
      * @param expires the expiry time in cluster time, or 0 for never
      * @param ttl the message's time to live
      */
-    void add(long size, long sentAtMillis, long expires, long ttl, boolean hasByteLimit) {
+    void add(long size, int metadataSize, long sentAtMillis, long expires, long ttl, boolean hasByteLimit) {
         if (expires > 0) {
             expiries.add(nextId(), expires, ttl, holes);
         }
-        backlog.add(size, sentAtMillis, hasByteLimit);
+        backlog.add(size, metadataSize, sentAtMillis, hasByteLimit);
     }
 
     /** Appends a hole for a tracked message. */
@@ -138,14 +143,19 @@ final class MessageIdRange {
     }
 
     /**
-     * Removes the message from the range and returns it as a tracked message.
+     * Removes the message from the range and returns it as a tracked message, with the average size of its bucket.
      *
      * @param location the location of its body
      */
     TrackedMessage track(long id, StoredMessage location) {
         long expires = expiries.expiresAt(id);
         long sentAt = backlog.sentAt(position(id));
-        TrackedMessage message = new TrackedMessage(id, location.bodyQueue(), location.body(), remove(id, 1), sentAt);
+        long maxBytes = backlog.maxBytesAt(position(id));
+        long before = backlog.bytes();
+        long stored = remove(id, 1);
+        var message = new TrackedMessage(id, location.bodyQueue(), location.body(), before - backlog.bytes(), sentAt);
+        message.maxBytes = maxBytes == message.bytes ? 0 : maxBytes;
+        message.metadataBytes = stored - message.bytes;
         message.expires = expires;
         return message;
     }
@@ -192,9 +202,9 @@ final class MessageIdRange {
         return holes.nextAbsent(Math.max(id, firstId));
     }
 
-    /** Removes {@code count} consecutive messages starting at {@code id}, and returns their bytes. */
+    /** Removes {@code count} consecutive messages starting at {@code id}, and returns their {@link #storedBytes}. */
     long remove(long id, long count) {
-        long before = backlog.bytes();
+        long before = storedBytes();
         if (id == firstId) {
             backlog.remove(count);
             firstId += count;
@@ -203,12 +213,12 @@ final class MessageIdRange {
             holes.add(id, count);
         }
         skipLeadingHoles();
-        return before - backlog.bytes();
+        return before - storedBytes();
     }
 
     /** Removes all messages, in constant time. */
     Removed removeAll() {
-        Removed removed = new Removed(firstId, nextId(), holes, backlog.bytes());
+        Removed removed = new Removed(firstId, nextId(), holes, storedBytes());
         firstId = removed.endId();
         backlog.removeHoles(backlog.messages());
         holes = new IdRuns();
@@ -232,7 +242,8 @@ final class MessageIdRange {
     /**
      * Writes the fields added after level 1: varint hole count, plus 2^32 if any message has a TTL; each hole's
      * distance from the previous one, minus 1; and {@link ExpiryIndex#write} if any message has a TTL. From level 6 on,
-     * the holes are written by {@link IdRuns#writeRuns}, followed by the TTL flag.
+     * the holes are written by {@link IdRuns#writeRuns}, followed by the TTL flag. From level 9 on,
+     * {@link Backlog#writeMetadataBytes} comes last.
      */
     void write(Image image, int level) {
         WireWriter out = image.out();
@@ -245,6 +256,9 @@ final class MessageIdRange {
         }
         if (!expiries.isEmpty()) {
             expiries.write(out, firstId);
+        }
+        if (level >= CommandCodec.LEVEL_9) {
+            backlog.writeMetadataBytes(out);
         }
     }
 
@@ -274,6 +288,9 @@ final class MessageIdRange {
         backlog.markHoles(holes, this::position);
         if (hasExpiry) {
             expiries.read(in, firstId, nextId());
+        }
+        if (level >= CommandCodec.LEVEL_9) {
+            backlog.readMetadataBytes(in);
         }
     }
 

@@ -63,7 +63,10 @@ final class MessageTable {
     /** The distance to the end of the run plus 1, or 0. */
     private static final int RUN_END = 20;
 
-    private static final int COLUMNS = 21;
+    private static final int MAX_BYTES = 21;
+    private static final int METADATA_BYTES = 22;
+
+    private static final int COLUMNS = 23;
 
     // Flags. Those that vary most come first, so that the column usually takes one byte.
     private static final int STATE_MASK = 7;
@@ -104,6 +107,7 @@ final class MessageTable {
     private final PackedTable rows = PackedTable.withKey();
     private final Recipients recipients = new Recipients();
     private long bytes;
+    private long metadataBytes;
     private long errors;
     private long errorBytes;
     private int undelivered;
@@ -161,7 +165,7 @@ final class MessageTable {
 
     /** Returns the approximate size of the bodies and error texts in the log. */
     long logBytes() {
-        return BodyQueue.estimatedLogBytes(rows.size() + errors, bytes + errorBytes);
+        return BodyQueue.estimatedLogBytes(rows.size() + errors, bytes + metadataBytes + errorBytes);
     }
 
     /** Includes the log's index of the bodies, which takes up to 4 bytes for each. */
@@ -243,6 +247,7 @@ final class MessageTable {
 
     private void count(TrackedMessage message, int sign) {
         bytes += sign * message.bytes;
+        metadataBytes += sign * message.metadataBytes;
         undelivered += message.entry == 0 ? sign : 0;
         errors += message.errorBody > 0 ? sign : 0;
         errorBytes += (long) sign * message.errorBytes;
@@ -268,6 +273,8 @@ final class MessageTable {
                 | (message.released ? RELEASED : 0)
                 | (message.expirations << EXPIRATIONS_SHIFT);
         row[BYTES] = message.bytes;
+        row[MAX_BYTES] = message.maxBytes;
+        row[METADATA_BYTES] = message.metadataBytes;
         row[SENT_AT] = message.sentAtMillis;
         row[BODY_QUEUE] = message.bodyQueue;
         row[BODY_OFFSET] = message.bodyQueue == queueUid ? message.body - message.id : 0;
@@ -300,6 +307,8 @@ final class MessageTable {
         long secondary = row.get(SECONDARY_BODY);
         long body = secondary > 0 ? secondary : id + row.get(BODY_OFFSET);
         var message = new TrackedMessage(id, row.get(BODY_QUEUE), body, row.get(BYTES), row.get(SENT_AT));
+        message.maxBytes = row.get(MAX_BYTES);
+        message.metadataBytes = row.get(METADATA_BYTES);
         message.state = StoredState.of(flags & STATE_MASK);
         message.available = (flags & AVAILABLE) != 0;
         message.fenced = (flags & FENCED) != 0;

@@ -21,7 +21,7 @@ final class PurgedMessages {
     private final IdRuns holes;
     private final MovedBodies moved;
 
-    /** The payload bytes of the range that are left. */
+    /** The {@link MessageIdRange#storedBytes} of the range that are left. */
     private long bytes;
 
     PurgedMessages(MessageTable tracked, MessageIdRange.Removed range, MovedBodies moved) {

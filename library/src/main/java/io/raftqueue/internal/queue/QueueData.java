@@ -194,11 +194,11 @@ final class QueueData {
         if (scheduling.priority() == 0
                 && !scheduling.isNamed()
                 && !settings.requiresTracking(group != null, delay, timeToLive)) {
-            range.add(message.size(), message.sentAtMillis(), expires, ttl, limited);
+            range.add(message.size(), rules.metadataBytes(message), message.sentAtMillis(), expires, ttl, limited);
             return;
         }
         long id = nextId();
-        TrackedMessage trackedMessage = new TrackedMessage(id, uid, nextBody(), message.size(), message.sentAtMillis());
+        TrackedMessage trackedMessage = new TrackedMessage(id, uid, nextBody(), message, rules);
         trackedMessage.state = wait == 0 ? StoredState.READY : StoredState.DELAYED;
         trackedMessage.until = wait == 0 ? 0 : time + wait;
         trackedMessage.expires = expires;
@@ -239,8 +239,7 @@ final class QueueData {
             return null;
         }
         long body = bodies.secondary.add(slot, batch.uids, batch.runs);
-        TrackedMessage restored =
-                new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
+        TrackedMessage restored = new TrackedMessage(id, bodies.secondary.uid(), body, message, batch.queues.rules());
         restored.group = Groups.hash(message.group());
         if (restored.group == 0 && batch.queues.rules().has(Rule.HAS_PRIORITIES_AND_NAMES)) {
             restored.priority = (byte) message.priority();
@@ -301,7 +300,7 @@ final class QueueData {
         }
         long bytes = 0;
         for (TrackedMessage message : run) {
-            bytes += message.bytes;
+            bytes += message.fetchBytes();
         }
         return new HeadRun(run, run.size(), bytes);
     }
@@ -381,7 +380,7 @@ final class QueueData {
     /** Rewrites the body of a message in the range. Returns false if the range does not contain it. */
     boolean rewriteInRange(Rewritten rewritten, int slot, BatchContext batch) {
         if (range.has(rewritten.id())) {
-            bodies.rewriteInRange(rewritten.id(), rewritten, slot, batch.uids, batch.runs);
+            bodies.rewriteInRange(rewritten, slot, batch);
             return true;
         }
         return false;

@@ -108,7 +108,7 @@ final class Queues {
         this.byLevel = byLevel;
         this.rules = byLevel.apply(level);
         this.recentTakes = new RecentTakes(rules);
-        this.bucketBudget.shared = rules.has(Rule.SHARES_BUCKET_BUDGET);
+        this.bucketBudget.setRules(rules);
     }
 
     long secret() {
@@ -138,7 +138,7 @@ final class Queues {
         }
         onCountChanged();
         recentTakes = recentTakes.withRules(rules);
-        bucketBudget.shared = rules.has(Rule.SHARES_BUCKET_BUDGET);
+        bucketBudget.setRules(rules);
     }
 
     long nextUid() {

@@ -68,7 +68,12 @@ enum Rule {
     /** A move that skips a dead letter also skips the rest of its group. */
     MOVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_8),
     /** A lease that ends in the same step may return messages of different delivery counts. */
-    MIXES_INSTANT_LEASES(CommandCodec.LEVEL_8);
+    MIXES_INSTANT_LEASES(CommandCodec.LEVEL_8),
+    /**
+     * A backlog keeps the sizes of its large messages, a message that leaves it keeps an upper bound on its size, and the
+     * bytes of metadata are recorded for the cleaner.
+     */
+    RECORDS_SIZES(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

@@ -48,6 +48,11 @@ record Rules(Set<Rule> enabled, Limits limits) implements MessageBody.ContentHea
         return enabled.contains(rule);
     }
 
+    /** Returns what the state records as the {@linkplain BodyQueue#metadataBytes metadata bytes} of this body. */
+    int metadataBytes(MessageBody body) {
+        return has(Rule.RECORDS_SIZES) ? BodyQueue.metadataBytes(body) : 0;
+    }
+
     @Override
     public boolean fingerprints(String header) {
         return MessageBody.isTraceHeader(header)

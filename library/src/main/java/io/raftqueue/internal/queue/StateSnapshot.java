@@ -52,7 +52,7 @@ import java.util.function.IntFunction;
  *              minus 1, bytes; secondary bodies: varint uid; if it is not 0: varint next body, then the same, and (6)
  *              {@link MovedBodies#write}
  *              (5) tracked messages: see {@link TrackedMessagesCodec}
- *              (5) the holes and expiry times of the range: see {@link MessageIdRange#write}
+ *              (5) the holes, expiry times and (9) metadata bytes of the range: see {@link MessageIdRange#write}
  *              (7) the settings of that level; varint count of failed deliveries; string dead-letter queue, empty: none;
  *              varint creation and modification time; varint number of labels, each, ascending: strings name and value;
  *              with a rate limit: varint credit and time of its {@link TokenBucket}

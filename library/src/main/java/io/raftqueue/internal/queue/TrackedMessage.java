@@ -16,10 +16,19 @@ final class TrackedMessage {
     /** Where {@link #expirations} stops counting. It is also the mask of their bits. */
     static final int MAX_EXPIRATIONS = Result.Leased.MAX_EXPIRATIONS;
 
+    /** The {@link #maxBytes} of a message that has been tracked since before level 9. */
+    static final long UNKNOWN = -1;
+
     final long id;
 
-    /** These change only when a dead letter is edited. */
+    /** The size of the payload. A message that comes from a merged {@link BacklogBucket} has the average. */
     long bytes;
+
+    /** An upper bound on the size of the payload; 0 if {@link #bytes} is one, or {@link #UNKNOWN}. */
+    long maxBytes = UNKNOWN;
+
+    /** See {@link BodyQueue#metadataBytes}; an average if {@link #bytes} is one, and 0 before level 9. */
+    long metadataBytes;
 
     long sentAtMillis;
 
@@ -106,6 +115,29 @@ final class TrackedMessage {
         this.body = body;
         this.bytes = bytes;
         this.sentAtMillis = sentAtMillis;
+    }
+
+    TrackedMessage(long id, long bodyQueue, long body, MessageBody content, Rules rules) {
+        this(id, bodyQueue, body, 0, 0);
+        setContent(content, rules);
+    }
+
+    /** Records the exact sizes and the send time of the message's body. */
+    void setContent(MessageBody content, Rules rules) {
+        bytes = content.size();
+        maxBytes = rules.has(Rule.RECORDS_SIZES) ? 0 : UNKNOWN;
+        metadataBytes = rules.metadataBytes(content);
+        sentAtMillis = content.sentAtMillis();
+    }
+
+    /** Returns what the message counts toward the byte limit of a fetch. */
+    long fetchBytes() {
+        return Math.max(bytes, maxBytes);
+    }
+
+    /** Whether it may have left a range before level 9, so that nothing bounds its size. */
+    boolean hasUnboundedSize() {
+        return maxBytes == UNKNOWN && group == 0 && priority == 0 && (entry > 0 || fenced);
     }
 
     /** Returns the message with the lower id, or null if both are null. */

@@ -22,6 +22,9 @@ final class TrackedMessages {
     /** How much wider a row becomes when its message is delivered and fails. */
     private static final int FAILURE_BYTES = 12;
 
+    /** As many as fit into the largest fetch at the default limit on the size of a message. */
+    private static final int MAX_TAKEN_OF_UNBOUNDED_SIZE = 4;
+
     private final long queueUid;
 
     /** The dead letters. They have their own table, so that a purge can replace the other. */
@@ -44,6 +47,7 @@ final class TrackedMessages {
     private final int[] counts = new int[STATE_COUNT];
     private int available;
     private int prioritized;
+    private int readyOfUnboundedSize;
 
     TrackedMessages(long queueUid) {
         this.queueUid = queueUid;
@@ -88,6 +92,14 @@ final class TrackedMessages {
     /** Returns the number of ready messages with a priority above 0. */
     int prioritized() {
         return prioritized;
+    }
+
+    /**
+     * Returns how many messages a take may remove, which is few while a ready one {@linkplain TrackedMessage#hasUnboundedSize
+     * may be of any size}. A lease needs no such limit, because the node that reads its bodies can release the excess.
+     */
+    int limitTake(int max) {
+        return readyOfUnboundedSize > 0 ? Math.min(max, MAX_TAKEN_OF_UNBOUNDED_SIZE) : max;
     }
 
     int size() {
@@ -194,7 +206,7 @@ final class TrackedMessages {
                     && next.deliveries == head.deliveries
                     && next.expirations == head.expirations
                     && next.firstDeliveredAtMillis == head.firstDeliveredAtMillis;
-            bytes[0] += next.bytes;
+            bytes[0] += next.fetchBytes();
             boolean overLimit = maxBytes > 0 && bytes[0] > maxBytes && !run.isEmpty();
             return run.size() < max && consecutive && !overLimit && !next.hasExpired(time) && run.add(next);
         });
@@ -254,6 +266,7 @@ final class TrackedMessages {
         Arrays.setAll(counts, state -> StoredState.of(state).isDead() ? counts[state] : 0);
         available = 0;
         prioritized = 0;
+        readyOfUnboundedSize = 0;
         for (TrackedMessage message : leased) {
             removed.remove(message);
             message.purged = true;
@@ -343,5 +356,6 @@ final class TrackedMessages {
         counts[message.state.number()] += sign;
         available += message.available ? sign : 0;
         prioritized += message.available && message.priority > 0 ? sign : 0;
+        readyOfUnboundedSize += message.state == StoredState.READY && message.hasUnboundedSize() ? sign : 0;
     }
 }

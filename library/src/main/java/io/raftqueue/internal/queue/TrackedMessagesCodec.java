@@ -46,6 +46,9 @@ final class TrackedMessagesCodec {
     private static final int EXPIRATIONS = 1 << 19;
     private static final int IN_RUN = 1 << 20;
 
+    // From level 9 on.
+    private static final int SIZES = 1 << 22;
+
     private TrackedMessagesCodec() {}
 
     /** @param tables with no id in common */
@@ -80,9 +83,11 @@ final class TrackedMessagesCodec {
         for (TrackedMessage message = messages.next(); message != null; message = messages.next()) {
             boolean inPlace = message.bodyQueue == queueUid;
             boolean hasDiedAt = message.state.isDead() && message.until > 0;
+            boolean hasSizes = level >= CommandCodec.LEVEL_9 && hasSizes(message);
             out.putVarint(message.id - previous.id - 1);
             out.putVarint(message.state.number()
                     | (inPlace ? 0 : SECONDARY_BODY)
+                    | (hasSizes ? SIZES : 0)
                     | (message.entry == 0 ? 0 : DELIVERED)
                     | (message.errorBody == 0 ? 0 : ERROR)
                     | (message.purged ? PURGED : 0)
@@ -104,6 +109,9 @@ final class TrackedMessagesCodec {
                 out.putVarint(message.body);
             }
             out.putVarint(message.bytes);
+            if (hasSizes) {
+                out.putVarint(message.maxBytes + 1).putVarint(message.metadataBytes);
+            }
             out.putSigned(message.sentAtMillis - previous.sentAtMillis);
             if (message.entry > 0) {
                 out.putVarint(message.entry);
@@ -173,6 +181,21 @@ final class TrackedMessagesCodec {
         }
     }
 
+    private static boolean hasSizes(TrackedMessage message) {
+        return message.maxBytes != 0 || message.metadataBytes != 0;
+    }
+
+    private static void readSizes(WireReader in, int flags, TrackedMessage message, int level) {
+        message.maxBytes = level >= CommandCodec.LEVEL_9 ? 0 : TrackedMessage.UNKNOWN;
+        if ((flags & SIZES) != 0) {
+            message.maxBytes = in.getVarint(0, CommandCodec.MAX_BATCH_BYTES + 1, "bound on the size of a message") - 1;
+            message.metadataBytes = in.getNumber("metadata bytes of a message");
+            if (!hasSizes(message)) {
+                throw in.malformed("sizes that are the default");
+            }
+        }
+    }
+
     private static void writeScheduling(TrackedMessage message, WireWriter out) {
         if (message.priority > 0) {
             out.putByte(message.priority);
@@ -221,6 +244,7 @@ final class TrackedMessagesCodec {
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
         int lastFlag = level >= CommandCodec.LEVEL_8 ? IN_RUN : level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
+        lastFlag = level >= CommandCodec.LEVEL_9 ? SIZES : lastFlag;
         List<String> consumers = level7 ? readConsumers(in) : List.of();
         var usedConsumers = new TreeSet<String>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
@@ -238,9 +262,10 @@ final class TrackedMessagesCodec {
             boolean inPlace = (flags & SECONDARY_BODY) == 0;
             long body = inPlace ? bodies.number(id) : secondary.readBody(in);
             long bytes = in.getVarint(0, Long.MAX_VALUE - messages.liveBytes(), "bytes of a message");
+            TrackedMessage message = new TrackedMessage(id, inPlace ? queueUid : secondary.uid(), body, bytes, 0);
+            readSizes(in, flags, message, level);
             previousSentAt += in.getSigned();
-            TrackedMessage message =
-                    new TrackedMessage(id, inPlace ? queueUid : secondary.uid(), body, bytes, previousSentAt);
+            message.sentAtMillis = previousSentAt;
             if ((flags & DELIVERED) != 0) {
                 message.entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
                 message.deliveries = (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries");

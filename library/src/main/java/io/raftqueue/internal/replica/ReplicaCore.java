@@ -265,6 +265,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
+        headerSizes.setLevel(state().level());
         env.events().batchEnded(now);
     }
 

@@ -77,6 +77,9 @@ public class InMemoryReplica implements Replica {
     private volatile boolean leaderless;
     private volatile boolean full;
 
+    /** The level of the batches, whose rules the state follows. */
+    volatile int stateLevel = CommandCodec.LEVEL;
+
     /** If set, every command fails with it. */
     volatile RuntimeException rejection;
 
@@ -312,7 +315,7 @@ public class InMemoryReplica implements Replica {
         }
         var arrived = new ArrayList<String>();
         int before = stats.size();
-        var batch = new CommandBatch(incarnation, 1, index, List.of(command));
+        var batch = new CommandBatch(stateLevel, incarnation, 1, index, List.of(command));
         Outcome outcome = state.apply(index, index + ahead, batch, new Changes() {
             @Override
             public void stored(long queueUid, long firstId, int count, long at, int firstSlot) {

@@ -76,7 +76,7 @@ class BacklogTest {
             if (random.nextBoolean() && reference.size() < Backlog.MAX_BUCKETS) {
                 long[] message = {random.nextInt(1_000), random.nextInt()};
                 reference.add(message);
-                backlog.add(message[0], message[1], false);
+                backlog.add(message[0], 0, message[1], false);
             } else if (!reference.isEmpty()) {
                 reference.remove();
                 backlog.remove(1);
@@ -98,7 +98,7 @@ class BacklogTest {
         for (int i = 0; i < 1_000_000; i++) {
             long[] message = {random.nextInt(1_000), 10L * i};
             reference.add(message);
-            backlog.add(message[0], message[1], false);
+            backlog.add(message[0], 0, message[1], false);
             exactBytes += message[0];
         }
         long sum = exactBytes;
@@ -121,12 +121,12 @@ class BacklogTest {
     void backlogIsExactAgainAfterDraining() {
         Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         for (int i = 0; i < 1_000_000; i++) {
-            backlog.add(i % 2 == 0 ? 10 : 1_000, i, false);
+            backlog.add(i % 2 == 0 ? 10 : 1_000, 0, i, false);
         }
         backlog.remove(999_990);
         // the queue was never empty, but the coarse buckets are removed along with their messages
         for (int i = 0; i < 1_000; i++) {
-            backlog.add(7, i, false);
+            backlog.add(7, 0, i, false);
             backlog.remove(1);
         }
 
@@ -150,7 +150,7 @@ class BacklogTest {
             if (random.nextInt(10) < (filling ? 9 : 2)) {
                 if (size <= limit - backlog.bytes()) {
                     reference.add(size);
-                    backlog.add(size, i, false);
+                    backlog.add(size, 0, i, false);
                     exactBytes += size;
                 }
             } else if (!reference.isEmpty()) {
@@ -174,7 +174,7 @@ class BacklogTest {
         for (int i = 0; i < 20_000; i++) {
             int size = random.nextInt(50) == 0 ? random.nextInt(1_000_000) : random.nextInt(100);
             reference.add(size);
-            backlog.add(size, i, false);
+            backlog.add(size, 0, i, false);
         }
         while (!reference.isEmpty()) {
             long maxBytes = 1_000_000L + random.nextInt(7_000_000);

@@ -8,13 +8,16 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Rewrite;
 import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -110,6 +113,75 @@ class CleaningTest {
 
         assertThat(pinning(3 * (100 + FRAME) + 1)).isEmpty();
         assertThat(pinning(3 * (100 + FRAME))).containsExactly(1L);
+    }
+
+    @Test
+    void whatIsReleasedBehindALargeBacklogDoesNotHideWhatIsReleasedAheadOfIt() {
+        node.send("q", body("held", 10), body("acked", 50_000));
+        sendNumbered("q", 200, 1_000);
+        node.ack("q", node.lease("q", 2).subList(1, 2));
+        delete("q", 150, 199);
+
+        assertThat(pinning(50_000)).containsExactly(1L);
+    }
+
+    private static MessageBody withMetadata(String kind, int number) {
+        String text = "x".repeat(1_000) + number;
+        return new MessageBody(
+                new byte[1],
+                kind.equals("content type") ? text : "",
+                kind.equals("header") ? Map.of("name", text) : Map.of(),
+                1,
+                kind.equals("key") ? text : null);
+    }
+
+    private void sendWithMetadata(String kind, long delayMillis) {
+        node.send("q", List.of(new OutgoingMessage(body("delayed", 7), 3_600_000, -1)));
+        node.send(
+                "q",
+                IntStream.range(0, 600)
+                        .mapToObj(number -> new OutgoingMessage(withMetadata(kind, number), delayMillis, -1))
+                        .toList());
+        node.time += 10;
+        node.restart();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"header, -1", "header, 1", "key, -1", "content type, -1"})
+    void theMetadataOfAcknowledgedMessagesIsGarbage(String kind, long delayMillis) {
+        sendWithMetadata(kind, delayMillis);
+        List<Delivery> leased = node.lease("q", 600);
+        node.restart();
+        node.ack("q", leased);
+
+        assertThat(pinning(600_000)).containsExactly(1L);
+        assertThat(pinning(700_000)).isEmpty();
+    }
+
+    @Test
+    void theMetadataOfTakenMessagesIsGarbage() {
+        sendWithMetadata("header", -1);
+        node.apply(new Command.Take("q", 599));
+
+        assertThat(pinning(590_000)).containsExactly(1L);
+    }
+
+    @Test
+    void theMetadataOfPurgedMessagesIsGarbage() {
+        node.send("q", body("leased", 6));
+        node.lease("q", 1);
+        sendWithMetadata("header", -1);
+        node.apply(new Command.Purge("q"));
+
+        assertThat(pinning(600_000)).containsExactly(1L);
+    }
+
+    @Test
+    void aMessageWithLargeHeadersIsNotRewrittenForLessGarbage() {
+        node.send("q", withMetadata("header", 1), body("acked", 500));
+        node.ack("q", node.lease("q", 2).subList(1, 2));
+
+        assertThat(pinning(1)).isEmpty();
     }
 
     @Test

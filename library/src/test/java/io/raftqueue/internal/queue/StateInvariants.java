@@ -3,8 +3,10 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
@@ -19,8 +21,10 @@ import io.raftqueue.internal.text.MessageSizes;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -57,11 +61,13 @@ public final class StateInvariants {
     private final RedriveInvariants redrives;
     private final Map<Location, MessageBody> bodies = new HashMap<>();
 
-    /** The payload bytes that the log must still keep, by body queue. */
+    /** The encoded bytes that the log must still keep, by body queue. */
     private final Map<Long, Long> retained = new HashMap<>();
 
     /** The end of the run of each message's latest lease, or 0. */
     private final Map<MessageId, Long> runEnds = new HashMap<>();
+
+    private final Set<MessageId> leasedBeforeLevel9 = new HashSet<>();
 
     public StateInvariants(QueueState state, Consumer<String> onViolation) {
         this.state = state;
@@ -74,7 +80,7 @@ public final class StateInvariants {
         return bodies.get(new Location(bodyQueue, body));
     }
 
-    /** Returns the payload bytes in a body queue from its oldest live body on, which the log cannot free. */
+    /** Returns the encoded bytes in a body queue from its oldest live body on, which the log cannot free. */
     public long retainedBytes(long bodyQueue) {
         return retained.getOrDefault(bodyQueue, 0L);
     }
@@ -107,6 +113,9 @@ public final class StateInvariants {
                 }
                 for (Fetched each : fetched) {
                     runEnds.put(each.message(), each.runEnd());
+                    if (state.level() < CommandCodec.LEVEL_9) {
+                        leasedBeforeLevel9.add(each.message());
+                    }
                     redrives.onFetched(command.queue(), each.message().id());
                 }
             }
@@ -156,12 +165,9 @@ public final class StateInvariants {
         }
     }
 
-    /**
-     * Known limitation: a message without a group gets the average size of its bucket at its first lease, and later fetches
-     * count that.
-     */
+    /** Before level 9, a message without a group has only the average size of its bucket once it has been leased. */
     private boolean hasEstimatedSize(Fetched fetched) {
-        return runEnds.containsKey(fetched.message())
+        return leasedBeforeLevel9.contains(fetched.message())
                 && bodies.get(fetched.location()).group() == null;
     }
 
@@ -305,7 +311,7 @@ public final class StateInvariants {
                 Slot slot = slots.get(firstSlot + i);
                 MessageBody body = slot.command().body(slot.number());
                 bodies.put(new Location(bodyQueue, firstBody + i), body);
-                retained.merge(bodyQueue, (long) body.size(), Long::sum);
+                retained.merge(bodyQueue, (long) MessageCodec.encodedSize(body), Long::sum);
                 List<Rewritten> copies = copies(slot.command());
                 if (!copies.isEmpty()) {
                     moved.add(
@@ -318,7 +324,7 @@ public final class StateInvariants {
         @Override
         public void removed(long bodyQueue, long firstBody, long count) {
             for (long body = firstBody; body < firstBody + count; body++) {
-                retained.merge(bodyQueue, (long) -body(bodyQueue, body).size(), Long::sum);
+                retained.merge(bodyQueue, (long) -MessageCodec.encodedSize(body(bodyQueue, body)), Long::sum);
             }
             next.removed(bodyQueue, firstBody, count);
         }

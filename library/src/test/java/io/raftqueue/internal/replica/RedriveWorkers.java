@@ -378,15 +378,10 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         return !redriving && stats.totalMessages() + dead == 0;
     }
 
-    /**
-     * The cleaner may leave as much garbage as it would have to rewrite, and a segment.
-     *
-     * <p>Known limitation: it does not count headers, so neither does this.
-     */
+    /** The cleaner may leave as much garbage as it would have to rewrite, and a segment. */
     private void checkGarbage(ReplicatedQueueStats stats, List<StoredMessage> live) {
         long liveBytes = live.stream()
-                .mapToLong(
-                        each -> invariants.body(each.bodyQueue(), each.body()).size())
+                .mapToLong(each -> MessageCodec.encodedSize(invariants.body(each.bodyQueue(), each.body())))
                 .sum();
         long retained = Stream.concat(
                         Stream.of(stats.uid()),

@@ -107,7 +107,7 @@ public record FetchedMessage(
      * Reads the messages. Must be called promptly, because the log retains removed messages only briefly.
      *
      * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
-     * @param excess receives the leased messages that a member does not read, because of the limit for headers
+     * @param excess receives the leased messages that a member does not read, because they exceed the limit in bytes
      */
     static List<FetchedMessage> read(
             String queue, List<Run> runs, QueueBackend backend, boolean blocking, List<FetchedMessage> excess) {

@@ -26,7 +26,7 @@ final class FetchedBodies {
     }
 
     /**
-     * Reads the bodies of a result. Leased messages beyond the limit for headers are released instead.
+     * Reads the bodies of a result. Leased messages beyond the limit in bytes are released instead.
      *
      * @return the result for the client, or null if that requires blocking
      */
