@@ -656,7 +656,7 @@ final class QueueData {
             out.putVarint(purges.size());
             purges.forEach(purge -> purge.write(image, uid, level));
             image.out().putVarint(lastRequeueEntry);
-            redrives.write(image.out());
+            redrives.write(image.out(), level);
         }
     }
 
@@ -710,7 +710,7 @@ final class QueueData {
         }
         queue.lastRequeueEntry = level < CommandCodec.LEVEL_8 ? 0 : in.getNumber("entry of the last requeue");
         if (level >= CommandCodec.LEVEL_8) {
-            queue.redrives.read(name, in);
+            queue.redrives.read(name, in, level);
         }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {

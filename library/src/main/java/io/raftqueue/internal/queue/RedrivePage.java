@@ -14,6 +14,7 @@ import io.raftqueue.internal.text.MessageSizes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,10 @@ public final class RedrivePage {
     private final boolean inQueue;
 
     private final List<StoredMessage> messages;
+
+    /** See {@link AppendedGroups}. */
+    private final Set<Long> idsToAppend;
+
     private final long endId;
     private final long allowance;
     private final List<Target> targets;
@@ -81,6 +86,7 @@ public final class RedrivePage {
             RedriveProgress.State state,
             boolean inQueue,
             List<StoredMessage> messages,
+            Set<Long> idsToAppend,
             long endId,
             long allowance,
             List<Target> targets) {
@@ -89,6 +95,7 @@ public final class RedrivePage {
         this.state = state;
         this.inQueue = inQueue;
         this.messages = messages;
+        this.idsToAppend = idsToAppend;
         this.endId = endId;
         this.allowance = allowance;
         this.targets = targets;
@@ -96,11 +103,11 @@ public final class RedrivePage {
 
     /** Whether the step may write bodies. */
     public boolean mayMove() {
-        return !messages.isEmpty() && !isInPlace();
+        return !messages.stream().allMatch(this::isInPlace);
     }
 
-    private boolean isInPlace() {
-        return inQueue && plan.toOrigin();
+    private boolean isInPlace(StoredMessage message) {
+        return inQueue && plan.toOrigin() && !idsToAppend.contains(message.id());
     }
 
     /** Returns the targets in which a message may need heap although it needs none now. */
@@ -150,7 +157,7 @@ public final class RedrivePage {
         }
         if (!matches(error)) {
             return true;
-        } else if (isInPlace()) {
+        } else if (isInPlace(message)) {
             return select(message, -1);
         }
         MessageBody body = log.read(message.bodyQueue(), message.body());

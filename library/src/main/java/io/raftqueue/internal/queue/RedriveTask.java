@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.RedriveProgress.State;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A running redrive. It passes once through the ids that existed at its start, first in the dead-letter queue, which has
  * the older dead letters, and then in the queue itself. So it ends even if every message fails again. Its position changes
- * in the same step as the messages, and any leader continues from there.
+ * in the same step as the messages, and any leader continues from there. It leaves the letters that die after its start,
+ * because earlier ones of their groups may be in a part of the dead-letter queue that it does not cover.
  */
 final class RedriveTask {
     private static final long MICROS_PER_SECOND = 1_000_000;
@@ -65,6 +67,8 @@ final class RedriveTask {
 
     /** The hashes of the groups in which a message was skipped. Their later messages must not overtake it. */
     private final TreeSet<Long> skippedGroups = new TreeSet<>();
+
+    private final AppendedGroups appendedGroups = new AppendedGroups();
 
     private boolean metUnknownOrigin;
 
@@ -175,12 +179,31 @@ final class RedriveTask {
                         Objects.requireNonNull(queues.find(plan.queue())).uid(), progress.id(), steps, appliedIndex),
                 progress.state(),
                 isInQueue(),
-                messages,
+                messages.stream()
+                        .filter(message -> !diedAfterStart(message, queues))
+                        .toList(),
+                source == null ? Set.of() : idsToAppend(source, messages),
                 messages.size() == limit ? messages.get(limit - 1).id() + 1 : remaining().end,
                 allowance(time),
                 plan.targets().stream()
                         .map(name -> RedrivePage.Target.of(name, queues.find(name)))
                         .toList());
+    }
+
+    private boolean diedAfterStart(StoredMessage message, Queues queues) {
+        return message.diedAt() > startedAt && queues.rules().has(Rule.REDRIVES_GROUPS_IN_ORDER);
+    }
+
+    /** Returns the dead letters that return to their own queue, but not to their original positions. */
+    private Set<Long> idsToAppend(QueueData source, List<StoredMessage> messages) {
+        Set<Long> ids = new TreeSet<>();
+        if (isInQueue() && !appendedGroups.isEmpty()) {
+            messages.stream()
+                    .map(StoredMessage::id)
+                    .filter(id -> appendedGroups.precede(Objects.requireNonNull(source.tracked.find(id))))
+                    .forEach(ids::add);
+        }
+        return ids;
     }
 
     private List<StoredMessage> nextMessages(QueueData source, int limit) {
@@ -218,11 +241,12 @@ final class RedriveTask {
     /** Returns the message that no other may overtake, or null if all were dealt with. */
     private RedriveStep.@Nullable Selected applyAll(RedriveStep step, QueueData source, BatchContext batch) {
         batch.queues.touched.add(source);
+        boolean appends = batch.queues.rules().has(Rule.REDRIVES_GROUPS_IN_ORDER);
         int bodies = 0;
         for (RedriveStep.Selected selected : step.selected()) {
             int body = selected.moves() ? bodies++ : -1;
             StoredMessage message = source.find(selected.id());
-            if (message == null || message.state().isDead() != isInQueue()) {
+            if (message == null || message.state().isDead() != isInQueue() || diedAfterStart(message, batch.queues)) {
                 continue;
             }
             TrackedMessage tracked = source.tracked.find(selected.id());
@@ -231,7 +255,7 @@ final class RedriveTask {
                 return selected; // requeued and failed again, perhaps with another error
             } else if (message.state() == StoredState.LEASED || isSkipped(group)) {
                 skip(group);
-            } else if (isInQueue() && plan.toOrigin()) {
+            } else if (isInQueue() && plan.toOrigin() && !(appends && selected.moves())) {
                 batch.deliveries.requeue(source, new DeliveryCommand.Requeue(source.name(), selected.id(), 1));
                 progress = progress.plus(0, 1, 0);
             } else if (!selected.moves() || selected.target() >= plan.targets().size()) {
@@ -267,6 +291,10 @@ final class RedriveTask {
             skip(Groups.hash(message.content().group()));
         } else if (RedriveRules.move(source, target, message, slot, batch)) {
             progress = progress.plus(0, 1, 0);
+            boolean precedesRequeues = plan.toOrigin() && !isInQueue() && !inQueue.isEmpty();
+            if (precedesRequeues && batch.queues.rules().has(Rule.REDRIVES_GROUPS_IN_ORDER)) {
+                appendedGroups.add(message.content());
+            }
         } else {
             progress = progress.with(State.TARGET_FULL);
             fullTarget = targetIndex;
@@ -277,11 +305,12 @@ final class RedriveTask {
 
     long heapBytes() {
         return (long) GROUP_BYTES * skippedGroups.size()
+                + appendedGroups.heapBytes()
                 + (long) ID_BYTES * plan.ids().size()
                 + (long) TARGET_BYTES * plan.targets().size();
     }
 
-    void write(WireWriter out) {
+    void write(WireWriter out, int level) {
         plan.write(out);
         progress.write(out);
         out.putVarint(inHolder.next)
@@ -295,9 +324,12 @@ final class RedriveTask {
                 .putVarint(waitingBytes);
         out.putVarint(startedAt).putVarint(skippedGroups.size());
         skippedGroups.forEach(out::putLong);
+        if (level >= CommandCodec.LEVEL_9) {
+            appendedGroups.write(out);
+        }
     }
 
-    static RedriveTask read(String queue, WireReader in) {
+    static RedriveTask read(String queue, WireReader in, int level) {
         var task = new RedriveTask(StartRedrive.read(queue, in), RedriveProgress.read(in));
         for (Remaining ids : List.of(task.inHolder, task.inQueue)) {
             ids.next = in.getNumber("next id of a redrive");
@@ -315,6 +347,9 @@ final class RedriveTask {
                 throw in.malformed("skipped groups out of order");
             }
             task.skippedGroups.add(group);
+        }
+        if (level >= CommandCodec.LEVEL_9) {
+            task.appendedGroups.read(in);
         }
         return task;
     }

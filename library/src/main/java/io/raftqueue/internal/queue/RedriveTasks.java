@@ -92,23 +92,23 @@ final class RedriveTasks {
     }
 
     /** Writes the last id; unless it is 0, the ended redrives and the running ones follow, each list with its count. */
-    void write(WireWriter out) {
+    void write(WireWriter out, int level) {
         out.putVarint(lastId);
         if (lastId > 0) {
             RedriveProgress.writeAll(ended, out);
             out.putVarint(running.size());
-            running.forEach(task -> task.write(out));
+            running.forEach(task -> task.write(out, level));
         }
     }
 
-    void read(String queue, WireReader in) {
+    void read(String queue, WireReader in, int level) {
         lastId = in.getNumber("id of the last redrive");
         if (lastId == 0) {
             return;
         }
         ended.addAll(RedriveProgress.readAll(in));
         for (int left = in.getCount(0, StartRedrive.MAX_RUNNING, 20, "number of running redrives"); left > 0; left--) {
-            running.add(RedriveTask.read(queue, in));
+            running.add(RedriveTask.read(queue, in, level));
         }
         if (ended.size() > RedriveProgress.MAX_ENDED
                 || running.stream().anyMatch(task -> task.progress().state().hasEnded())) {

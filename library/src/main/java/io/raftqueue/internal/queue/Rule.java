@@ -73,7 +73,12 @@ enum Rule {
      * A backlog keeps the sizes of its large messages, a message that leaves it keeps an upper bound on its size, and the
      * bytes of metadata are recorded for the cleaner.
      */
-    RECORDS_SIZES(CommandCodec.LEVEL_9);
+    RECORDS_SIZES(CommandCodec.LEVEL_9),
+    /**
+     * A redrive appends a dead letter if it has appended earlier ones of its group, and leaves those that die after its
+     * start.
+     */
+    REDRIVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

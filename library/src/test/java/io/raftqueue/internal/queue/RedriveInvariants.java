@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.Origin;
@@ -45,6 +46,7 @@ final class RedriveInvariants {
             long queueUid,
             boolean held,
             long diedAt,
+            boolean expired,
             @Nullable String group,
             long bytes,
             boolean selected) {}
@@ -63,6 +65,15 @@ final class RedriveInvariants {
         int escaped;
 
         long readUpTo;
+
+        /** In cluster time; never if it started before level 9, when a redrive also took later letters. */
+        long startedAt = Long.MAX_VALUE;
+
+        /** The dead letters of the queue that have died since then, as of the start of the current entry. */
+        List<Long> lateIds = List.of();
+
+        /** The groups of which it has stored a letter at the end of a queue. */
+        final Set<String> appendedGroups = new HashSet<>();
 
         Task(StartRedrive plan, long queueUid, long id, Map<Place, Letter> letters) {
             this.plan = plan;
@@ -91,11 +102,23 @@ final class RedriveInvariants {
 
     void before(List<Command> commands) {
         starting.clear();
+        tasks.forEach(task -> task.lateIds = isOnlyAStepOf(task, commands) ? lateIds(task) : List.of());
         for (Command command : commands) {
             if (command instanceof StartRedrive plan) {
                 starting.put(plan, letters(plan));
             }
         }
+    }
+
+    private List<Long> lateIds(Task task) {
+        return state.messages(task.plan.queue(), StoredState.DEAD, 0, Integer.MAX_VALUE).stream()
+                .filter(message -> message.diedAt() > task.startedAt)
+                .map(StoredMessage::id)
+                .toList();
+    }
+
+    private static boolean isOnlyAStepOf(Task task, List<Command> commands) {
+        return commands.size() == 1 && commands.get(0) instanceof RedriveStep step && isOf(task, step);
     }
 
     /** A consumer of a dead-letter queue may hold a letter while the redrive passes it, and return it afterwards. */
@@ -133,7 +156,9 @@ final class RedriveInvariants {
         if (isNew) {
             Map<Place, Letter> letters = new LinkedHashMap<>(starting.get(plan));
             letters.entrySet().retainAll(letters(plan).entrySet());
-            tasks.add(new Task(plan, stats.uid(), started.id(), letters));
+            var task = new Task(plan, stats.uid(), started.id(), letters);
+            task.startedAt = state.level() >= CommandCodec.LEVEL_9 ? state.time() : Long.MAX_VALUE;
+            tasks.add(task);
         }
     }
 
@@ -163,6 +188,9 @@ final class RedriveInvariants {
         } else if (moved.command() instanceof RedriveStep step && isOf(task, step)) {
             for (Rewritten item : step.moved()) {
                 if (item.id() == moved.id()) {
+                    if (item.content().group() != null && state.level() >= CommandCodec.LEVEL_9) {
+                        task.appendedGroups.add(item.content().group());
+                    }
                     sources(task.plan).stream()
                             .map(queue -> new Place(queue, moved.id()))
                             .filter(place -> task.letters.containsKey(place) && !now.containsKey(place))
@@ -175,19 +203,28 @@ final class RedriveInvariants {
 
     /** In an entry that has only a step, each letter that has left the queue itself was taken by that step. */
     private void checkRequeues(Task task, List<Command> commands, Map<Place, Letter> now) {
-        if (commands.size() == 1 && commands.get(0) instanceof RedriveStep step && isOf(task, step)) {
+        if (isOnlyAStepOf(task, commands)) {
             task.letters.forEach((place, letter) -> {
                 if (!letter.held() && !letter.equals(now.get(place))) {
                     checkTaken(task, place, now);
+                    checkPosition(task, place, letter);
                 }
             });
+            if (!new HashSet<>(lateIds(task)).containsAll(task.lateIds)) {
+                onViolation.accept("redrive: " + task.plan + " took one of " + task.lateIds + ", which died later");
+            }
         }
     }
 
-    /**
-     * Known limitation: only the order in which letters leave is checked, and only for those that existed at the start. A
-     * redrive also takes later ones, and one that it requeues in place is delivered before those that it has appended.
-     */
+    /** At its original position, a failed letter would be delivered before the earlier ones that were appended. */
+    private void checkPosition(Task task, Place requeued, Letter letter) {
+        if (!letter.expired()
+                && task.appendedGroups.contains(letter.group())
+                && state.queues().find(requeued.queue()).find(requeued.id()) != null) {
+            onViolation.accept("redrive: " + requeued + " is ahead of the appended letters of its group");
+        }
+    }
+
     private void checkTaken(Task task, Place taken, Map<Place, Letter> now) {
         Letter letter = task.letters.get(taken);
         if (!letter.selected()) {
@@ -258,7 +295,13 @@ final class RedriveInvariants {
             letters.put(
                     new Place(queue, message.id()),
                     new Letter(
-                            stats.uid(), held, message.diedAt(), body.group(), StateInvariants.size(body), selected));
+                            stats.uid(),
+                            held,
+                            message.diedAt(),
+                            message.state() == StoredState.EXPIRED,
+                            body.group(),
+                            StateInvariants.size(body),
+                            selected));
         }
     }
 

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.DeliveryCommand;
-import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.RedriveProgress.State;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredState;
@@ -172,7 +172,7 @@ final class RedriveModel {
             Task task, Pass pass, RedriveStep step, RedriveStep.Selected selected, ReferenceModel model) {
         ModelQueue source = model.queues.get(pass.queue);
         Message message = source == null ? null : source.messages.get(selected.id());
-        if (message == null || message.state.isDead() != pass.dead) {
+        if (message == null || message.state.isDead() != pass.dead || (pass.dead && message.diedAt > task.startedAt)) {
             return true;
         } else if (pass.dead && message.entry > step.basis().readAtIndex()) {
             return false;
@@ -180,7 +180,7 @@ final class RedriveModel {
                 || (message.content.group() != null && task.skippedGroups.contains(message.content.group()))) {
             task.skippedGroups.add(message.content.group());
             task.skipped++;
-        } else if (pass.dead && task.plan.toOrigin()) {
+        } else if (pass.dead && task.plan.toOrigin() && !selected.moves()) {
             model.apply(new DeliveryCommand.Requeue(pass.queue, message.id, 1));
             task.moved++;
         } else if (selected.target() < 0) {
@@ -192,30 +192,22 @@ final class RedriveModel {
                     .toList();
             return read.get(0).bodyQueue() == message.bodyQueue
                     && read.get(0).body() == message.body
-                    && moves(
-                            task,
-                            new Redrive(
-                                    pass.queue,
-                                    source.uid,
-                                    pass.dead,
-                                    task.plan.targets().get(selected.target()),
-                                    read),
-                            model);
+                    && moves(task, pass, read.get(0), task.plan.targets().get(selected.target()), model);
         }
         return true;
     }
 
-    private boolean moves(Task task, Redrive one, ReferenceModel model) {
-        ModelQueue target = model.queues.get(one.target());
-        if (target == null
-                || target.setting(Setting.FIFO) != model.queues.get(one.queue()).setting(Setting.FIFO)) {
+    private boolean moves(Task task, Pass pass, Rewritten one, String targetName, ReferenceModel model) {
+        ModelQueue source = model.queues.get(pass.queue);
+        ModelQueue target = model.queues.get(targetName);
+        if (target == null || target.setting(Setting.FIFO) != source.setting(Setting.FIFO)) {
             end(task, State.TARGET_DELETED);
         } else if (Stream.of(Setting.MAX_BYTES, Setting.MAX_MESSAGE_BYTES)
                 .map(target::setting)
-                .anyMatch(limit -> limit > 0 && one.body(0).size() > limit)) {
-            task.skippedGroups.add(one.body(0).group());
+                .anyMatch(limit -> limit > 0 && one.content().size() > limit)) {
+            task.skippedGroups.add(one.content().group());
             task.skipped++;
-        } else if (model.apply(one) instanceof Result.Refused) {
+        } else if (model.redrive(source, pass.dead, target, List.of(one)) instanceof Result.Refused) {
             task.state = State.TARGET_FULL;
         } else {
             task.moved++;

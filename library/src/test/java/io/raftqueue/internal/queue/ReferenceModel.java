@@ -653,19 +653,21 @@ final class ReferenceModel {
     }
 
     private Result redrive(ModelQueue queue, Redrive redrive) {
-        ModelQueue target = queues.get(redrive.target());
-        if (queue == null || queue.uid != redrive.queueUid()) {
-            return new Result.Requeued(0);
-        } else if (target == null) {
+        return queue == null || queue.uid != redrive.queueUid()
+                ? new Result.Requeued(0)
+                : redrive(queue, redrive.dead(), queues.get(redrive.target()), redrive.messages());
+    }
+
+    Result redrive(ModelQueue queue, boolean dead, ModelQueue target, List<Rewritten> messages) {
+        if (target == null) {
             return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
         } else if (queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
             return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
         }
         int moved = 0;
-        for (Rewritten item : redrive.messages()) {
+        for (Rewritten item : messages) {
             Message message = queue.messages.get(item.id());
-            Set<StoredState> states =
-                    redrive.dead() ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED);
+            Set<StoredState> states = dead ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED);
             if (message == null || !states.contains(message.state)) {
                 continue;
             }
