@@ -97,6 +97,14 @@ public interface QueueBackend extends AutoCloseable {
         return CommandCodec.LEVEL;
     }
 
+    /**
+     * Like {@link #formatLevel}, but a member that is still replaying its log assumes the best. It is for options whose loss
+     * would break a promise: a command that has them waits until the level is known. Never blocks.
+     */
+    default int assumedFormatLevel() {
+        return formatLevel();
+    }
+
     /** Whether a take or lease may have the parts that {@link Command#withoutOptionalParts} removes. Never blocks. */
     default boolean acceptsOptionalParts() {
         return formatLevel() >= CommandCodec.LEVEL_7;

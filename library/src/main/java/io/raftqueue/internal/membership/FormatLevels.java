@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
 public final class FormatLevels {
     private final UUID self;
     private final Map<UUID, Integer> lastKnown = new HashMap<>();
-    private int appliedLevel = CommandCodec.LEVEL_1;
+    private volatile int appliedLevel = CommandCodec.LEVEL_1;
     private volatile int common = CommandCodec.LEVEL_1;
     private int ceiling = CommandCodec.LEVEL;
-    private int expected = CommandCodec.LEVEL;
+    private volatile int expected = CommandCodec.LEVEL;
+    private volatile boolean replayed;
 
     FormatLevels(UUID self) {
         this.self = self;
@@ -31,6 +32,11 @@ public final class FormatLevels {
             appliedLevel = level;
             common = Math.max(common, level);
         }
+    }
+
+    /** Called when {@link #onApplied} has seen the whole log. */
+    public void onReplayed() {
+        replayed = true;
     }
 
     /** @param level the current level of a member, or 0 if not known */
@@ -52,15 +58,24 @@ public final class FormatLevels {
         }
         lastKnown.keySet().removeIf(member -> configuration.member(member) == null);
         common = Math.max(smallest, appliedLevel);
-        expected = CommandCodec.LEVEL;
+        int lowestKnown = CommandCodec.LEVEL;
         for (int known : lastKnown.values()) {
-            expected = Math.min(expected, known);
+            lowestKnown = Math.min(lowestKnown, known);
         }
+        expected = lowestKnown;
     }
 
     /** Returns the highest level that every member is known to read. Thread-safe. */
     public int common() {
         return common;
+    }
+
+    /**
+     * Returns {@link #common}, or {@link #expected} until the log has been replayed, which may yet show that the cluster
+     * has reached it. Thread-safe.
+     */
+    public int assumed() {
+        return replayed ? common : expected();
     }
 
     /**

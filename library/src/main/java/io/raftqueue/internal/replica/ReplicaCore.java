@@ -265,6 +265,9 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
+        if (applier.hasReplayedLog()) {
+            membership.formatLevels().onReplayed();
+        }
         headerSizes.setLevel(state().level());
         env.events().batchEnded(now);
     }

@@ -78,6 +78,10 @@ public final class ReplicaFacade {
         return core.membership.formatLevel();
     }
 
+    public int assumedFormatLevel() {
+        return core.membership.formatLevels().assumed();
+    }
+
     public @Nullable ReplicatedQueueStats queueStats(String queue) {
         return core.stateWatcher.of(queue);
     }

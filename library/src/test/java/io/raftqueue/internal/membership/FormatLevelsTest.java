@@ -64,6 +64,20 @@ class FormatLevelsTest {
     }
 
     @Test
+    void theBestIsAssumedOfASilentMemberOnlyUntilTheLogIsReplayed() {
+        common(1, 2, 3);
+        assertThat(levels.assumed()).isEqualTo(CommandCodec.LEVEL);
+        reported.put(2, CommandCodec.LEVEL_8);
+        common(1, 2, 3);
+        assertThat(levels.assumed()).isEqualTo(CommandCodec.LEVEL_8);
+
+        levels.onApplied(CommandCodec.LEVEL_7);
+        levels.onReplayed();
+
+        assertThat(levels.assumed()).isEqualTo(CommandCodec.LEVEL_7);
+    }
+
+    @Test
     void levelAlreadyInLogIsAlwaysAllowed() {
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL_1);
         levels.onApplied(CommandCodec.LEVEL);

@@ -49,6 +49,9 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** Whether its first fetch is proposed even if no message is available yet. */
     boolean expectsMessages;
 
+    /** Whether its read barrier only finds out the format level, and that fetch is still to come. */
+    boolean awaitsFormatLevel;
+
     /** Whether a read barrier is in flight to check that the queue is empty. */
     boolean checking;
 

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
@@ -31,7 +32,7 @@ final class FetchCommands {
     private final String queue;
     private final FetchMode mode;
     private final LocalConsumers consumers;
-    /** The format level of commands with a byte limit. */
+    /** The format level of takes with a byte limit. Every member that knows leases can limit their bytes. */
     private final int boundedLevel;
 
     FetchCommands(String queue, FetchMode mode, LocalConsumers consumers) {
@@ -39,9 +40,13 @@ final class FetchCommands {
         this.mode = mode;
         this.consumers = consumers;
 
-        this.boundedLevel = mode.command(queue, 1, 1, 1, consumers.backend)
-                .withoutOptionalParts()
-                .level();
+        this.boundedLevel = new Command.Take(queue, 1, 1).level();
+    }
+
+    /** Whether a command would lose options only because this client has yet to learn the format level. */
+    boolean lacksFormatLevel() {
+        ClientBackend client = consumers.client;
+        return client != null && mode.dependsOnFormatLevel() && !client.knowsFormatLevel();
     }
 
     /**
@@ -52,7 +57,7 @@ final class FetchCommands {
      * @return false if there is no memory; {@code callers} is notified when some is released
      */
     boolean submit(Fetch fetch, int wanted, long available, long availableBytes, WaitingCallers callers) {
-        boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
+        boolean bounded = mode.leases() || consumers.backend.formatLevel() >= boundedLevel;
         HeaderSizes headers = consumers.backend.headerSizes();
         int requested = headers.limit(queue, bounded ? wanted : (int) Math.min(wanted, available), mode.leases());
         long singleMessageBytes = Math.max(1, Math.min(consumers.maxMessageBytes, availableBytes));
@@ -81,7 +86,7 @@ final class FetchCommands {
      */
     boolean submitWaiting(Fetch fetch, int wanted, long waitNanos, WaitingCallers callers) {
         ClientBackend client = Objects.requireNonNull(consumers.client);
-        if (consumers.memory.isExhausted() || (mode.dependsOnFormatLevel() && !client.knowsFormatLevel())) {
+        if (consumers.memory.isExhausted() || lacksFormatLevel()) {
             return false;
         }
         CompletableFuture<Result> result = client.leaseOnArrival(

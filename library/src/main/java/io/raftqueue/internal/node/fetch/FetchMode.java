@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
@@ -88,7 +89,8 @@ public record FetchMode(
 
     DeliveryCommand.Lease leaseCommand(String queue, int max, int runLength, long maxBytes, QueueBackend backend) {
         long secret = backend.secret() == 0 ? newSecret() : 0;
-        if (!backend.acceptsOptionalParts()) {
+        int level = dependsOnFormatLevel() ? backend.assumedFormatLevel() : backend.formatLevel();
+        if (level < CommandCodec.LEVEL_7 && !backend.acceptsOptionalParts()) {
             return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret);
         }
         long epochMillis = recordsTime ? backend.clock().currentTimeMillis() : 0;
@@ -104,7 +106,7 @@ public record FetchMode(
                         epochMillis,
                         forWorker,
                         pipelining)
-                .supportedAt(backend.formatLevel());
+                .supportedAt(level);
     }
 
     /** Generates a receipt secret to propose with a lease, for a cluster that has none yet. */

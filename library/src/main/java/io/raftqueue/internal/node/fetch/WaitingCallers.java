@@ -227,7 +227,10 @@ final class WaitingCallers {
                 }
             } else if (available > fetches.messages && !shouldDeferFetch()) {
                 propose(available - fetches.messages, availableBytes, outside);
-            } else if (available == 0 && waitQueue.firstUncovered.expectsMessages && fetches.isEmpty()) {
+            } else if (available == 0
+                    && waitQueue.firstUncovered.expectsMessages
+                    && fetches.isEmpty()
+                    && !commands.lacksFormatLevel()) {
                 propose(1, availableBytes, outside);
             } else if (available == 0 && handovers.returning() == 0) {
                 proposeWaiting(outside);
@@ -355,6 +358,7 @@ final class WaitingCallers {
     private void checkEmpty(List<Runnable> outside) {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
+            caller.awaitsFormatLevel = caller.expectsMessages && commands.lacksFormatLevel();
             long deadline = caller.deadline; // read under the lock
             outside.add(() -> Calls.whenDone(readBarrier(deadline), (done, failure) -> checked(caller, failure)));
         }
@@ -390,7 +394,7 @@ final class WaitingCallers {
             }
         } else if (failure != null) {
             fail(caller, Causes.unwrap(failure), outside);
-        } else if (empty) {
+        } else if (empty && !caller.awaitsFormatLevel) {
             completeEmpty(caller, outside);
         } else if (caller.enqueued) {
             uncovered(caller, outside);

@@ -5,6 +5,7 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -157,7 +158,9 @@ final class ClientWrites {
     /** Takes and leases must fit into memory, and keep working during a rolling upgrade. */
     private Command supported(Command command) {
         Command limited = CommandChecks.limited(command, backend.headerSizes());
-        if (!backend.acceptsOptionalParts()) {
+        if (limited.level() >= CommandCodec.LEVEL_8 && limited.level() <= backend.assumedFormatLevel()) {
+            return limited;
+        } else if (!backend.acceptsOptionalParts()) {
             return limited.withoutOptionalParts();
         }
         return limited instanceof DeliveryCommand.Lease lease ? lease.supportedAt(backend.formatLevel()) : limited;

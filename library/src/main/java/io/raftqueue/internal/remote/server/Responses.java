@@ -203,7 +203,7 @@ final class Responses {
         Map<String, @Nullable ReplicatedQueueStats> stats = new LinkedHashMap<>();
         queues.forEach(queue -> stats.put(queue, backend.queueStats(queue)));
         return new ProtocolResponse(
-                backend.formatLevel(),
+                backend.assumedFormatLevel(),
                 secret,
                 serverInfo(),
                 waitedMillis,

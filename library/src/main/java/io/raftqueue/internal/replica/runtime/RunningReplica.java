@@ -340,6 +340,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
+    public int assumedFormatLevel() {
+        return core.assumedFormatLevel();
+    }
+
+    @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
                 OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime()),
