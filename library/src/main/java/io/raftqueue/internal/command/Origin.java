@@ -3,6 +3,8 @@ package io.raftqueue.internal.command;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,21 @@ public record Origin(String queue, long id, long deliveries, String source) {
         return earlier == null
                 ? new Origin(source, id, deliveries, source)
                 : new Origin(earlier.queue, earlier.id, earlier.deliveries + deliveries, source);
+    }
+
+    /**
+     * Returns the headers with which a client's message is stored. A redrive delivers a message to its source, so a client
+     * that may not send to that queue cannot name it: the queue that it sends to takes that place.
+     */
+    public static Map<String, String> permitted(
+            Map<String, String> headers, String target, Predicate<String> maySendTo) {
+        Origin claimed = of(headers);
+        if (claimed == null || maySendTo.test(claimed.source)) {
+            return headers;
+        }
+        var changed = new TreeMap<>(headers);
+        changed.put(ReservedHeaders.ORIGIN, new Origin(claimed.queue, claimed.id, claimed.deliveries, target).header());
+        return changed;
     }
 
     public String header() {

@@ -12,6 +12,7 @@ import java.util.AbstractCollection;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
+import java.util.function.UnaryOperator;
 
 /**
  * The messages of a batch: an array of payloads, or an object with an array of messages:
@@ -30,10 +31,12 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
 
     private final boolean payloadsOnly;
     private final int size;
+    private final UnaryOperator<EncodedMessage> permitted;
     private SendOptions options = SendOptions.none();
     private boolean named;
 
-    private BatchJson(byte[] json, int from, boolean payloadsOnly) {
+    private BatchJson(byte[] json, int from, boolean payloadsOnly, UnaryOperator<EncodedMessage> permitted) {
+        this.permitted = permitted;
         this.json = json;
         this.from = from;
         this.payloadsOnly = payloadsOnly;
@@ -46,14 +49,17 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
 
     /**
      * @param body overwritten by this method
+     * @param permitted returns a message with the headers that its sender may set
      */
-    static BatchJson of(byte[] body) {
+    static BatchJson of(byte[] body, UnaryOperator<EncodedMessage> permitted) {
         try {
             if (!Json.isJson(body)) {
                 throw new IOException(Json.unreadableReason(body));
             }
             Json.compactInPlace(body);
-            return body[0] == '[' ? new BatchJson(body, 1, true) : new BatchJson(body, elements(body), false);
+            return body[0] == '['
+                    ? new BatchJson(body, 1, true, permitted)
+                    : new BatchJson(body, elements(body), false, permitted);
         } catch (IOException e) {
             throw rejection(e);
         }
@@ -133,7 +139,7 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
             SendJson.Outgoing sending = SendJson.parseOutgoing(number, element, false);
             options = sending.options();
             named |= options.name() != null;
-            return sending.message();
+            return permitted.apply(sending.message());
         } catch (IOException e) {
             throw rejection(e);
         }

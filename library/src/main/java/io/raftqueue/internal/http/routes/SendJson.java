@@ -5,11 +5,14 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
@@ -192,15 +195,26 @@ public final class SendJson {
         RequestTrace trace = trace(call, node, outgoing.size(), true);
         return sends -> {
             for (Outgoing item : outgoing) {
+                String queue = Uri.queueName(String.valueOf(item.queue()));
                 sends.send(
-                        node.queue(Uri.queueName(String.valueOf(item.queue())), PayloadCodec.raw()),
-                        item.message(),
+                        node.queue(queue, PayloadCodec.raw()),
+                        withPermittedOrigin(item.message(), queue, call.principal()),
                         trace.addTo(
                                 item.options(),
                                 item.message().contentType(),
                                 item.message().headers()));
             }
         };
+    }
+
+    /** Applies {@link Origin#permitted} to a message that was parsed here. */
+    static EncodedMessage withPermittedOrigin(EncodedMessage message, String queue, Principal sender) {
+        if (!message.headers().containsKey(ReservedHeaders.ORIGIN)) {
+            return message;
+        }
+        Map<String, String> headers =
+                Origin.permitted(message.headers(), queue, source -> sender.may(ClientRole.SEND, source));
+        return new EncodedMessage(0, message.payload(), message.contentType(), headers, Instant.EPOCH, null);
     }
 
     /**

@@ -123,7 +123,9 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         Duration timeout = TimeParameters.timeout(call, "results");
         boolean listResults = call.uri().flag("results");
         Unsupported.rejectIdempotencyKey(call);
-        BatchJson batch = BatchJson.of(call.takeBody());
+        String name = call.uri().path().get(1);
+        BatchJson batch =
+                BatchJson.of(call.takeBody(), message -> SendJson.withPermittedOrigin(message, name, call.principal()));
         if (batch.isEmpty() && NumberedRequest.isNumbered(call)) {
             throw Problem.MALFORMED.reject("an empty batch cannot be numbered: it would not reach the cluster");
         }

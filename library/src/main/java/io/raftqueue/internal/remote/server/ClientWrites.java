@@ -76,8 +76,12 @@ final class ClientWrites {
             try {
                 CommandChecks.check(command, permissions, options);
                 putBacks.check(command, permissions);
+                Command permitted = new ForwardedOrigins(permissions).permitted(command);
                 allowed.add(new ClientCommand(
-                        request.session(), request.batch().serial(), request.firstPosition() + i, supported(command)));
+                        request.session(),
+                        request.batch().serial(),
+                        request.firstPosition() + i,
+                        supported(permitted)));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
                     sentTo.add(command.queue());
                 } else if (command instanceof DeliveryCommand.Ack) {
