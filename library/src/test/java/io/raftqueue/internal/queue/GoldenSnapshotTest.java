@@ -24,6 +24,7 @@ import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -291,6 +292,28 @@ class GoldenSnapshotTest {
 
         assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/redrives-v8.txt").bytes("redrives"));
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
+    @Test
+    void level9HasSizes() {
+        QueueState state = new QueueState();
+        MessageBody withHeader = message(5, 3_000).withHeaders(Map.of("h", "x".repeat(60)));
+        apply(state, 8, 3, new Command.Send("q", message(5, 3_000)), new DeliveryCommand.Lease("q", 1, 0, 0, 7));
+        apply(state, 9, 4, new Command.SendAll("q", List.of(withHeader, withHeader)));
+        apply(state, 9, 5, new DeliveryCommand.Lease("q", 1, 0, 0, 7));
+
+        assertPinned("v9", "sizes", state);
+    }
+
+    @Test
+    void level9HasTheAppendedGroupsOfARedrive() {
+        var groups = new AppendedGroups();
+        groups.add(message(5, 3_000).withHeaders(Map.of(ReservedHeaders.GROUP, "g")));
+        var out = new WireWriter(16);
+
+        groups.write(out);
+
+        assertThat(hex(out.toByteArray())).isEqualTo(hex(new GoldenBytes("/golden/redrives-v9.txt").bytes("appended")));
     }
 
     private static QueueState restore(String version, String name) {

@@ -22,7 +22,8 @@ public final class StateFuzzTargets {
                 "/golden/snapshots-v5.txt",
                 "/golden/snapshots-v6.txt",
                 "/golden/snapshots-v7.txt",
-                "/golden/snapshots-v8.txt");
+                "/golden/snapshots-v8.txt",
+                "/golden/snapshots-v9.txt");
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
