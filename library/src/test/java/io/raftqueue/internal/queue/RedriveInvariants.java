@@ -141,7 +141,9 @@ final class RedriveInvariants {
             task.letters.entrySet().retainAll(now.entrySet());
         }
         for (int i = 0; i < commands.size(); i++) {
-            if (commands.get(i) instanceof StartRedrive plan && results.get(i) instanceof Result.Redrives started) {
+            if (commands.get(i) instanceof StartRedrive plan
+                    && results.get(i) instanceof Result.Redrives started
+                    && !started.redrives().isEmpty()) {
                 start(plan, started.redrives().get(0));
             }
         }
