@@ -47,4 +47,13 @@ public record Message<T>(
     public @Nullable String name() {
         return headers.get(ReservedHeaders.NAME);
     }
+
+    /**
+     * Returns the {@linkplain SendOptions#tenant(String) tenant}, or null if there is none.
+     *
+     * @since 0.5.0
+     */
+    public @Nullable String tenant() {
+        return ReservedHeaders.tenant(headers);
+    }
 }

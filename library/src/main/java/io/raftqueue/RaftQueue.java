@@ -431,8 +431,8 @@ public interface RaftQueue<T> extends AutoCloseable {
     Message<T> peek();
 
     /**
-     * Returns up to {@code limit} ready messages in the order of delivery, without removing them. Includes messages that are
-     * blocked by their group. Messages that cannot be decoded are skipped with a logged warning.
+     * Returns up to {@code limit} ready messages by priority and then by id, without removing them. That is the order of
+     * delivery, unless tenants take turns. Includes messages that are blocked by their group. Messages that cannot be decoded are skipped with a logged warning.
      *
      * @throws CodecException with the first message, if none can be decoded
      */
@@ -450,6 +450,31 @@ public interface RaftQueue<T> extends AutoCloseable {
      * @return the number of removed messages
      */
     long purge();
+
+    /**
+     * Returns the {@linkplain SendOptions#tenant(String) tenants} with the most messages, the largest first. Messages
+     * without a tenant are not listed. The read is linearizable.
+     *
+     * @param limit the maximum number of tenants, 0 to 1,000
+     * @throws IllegalArgumentException if the limit is out of range
+     * @since 0.5.0
+     */
+    default List<TenantStatus> tenants(int limit) {
+        throw new UnsupportedOperationException("tenants");
+    }
+
+    /**
+     * Like {@link #purge()}, for the messages that one tenant has sent before this call. It works in steps, between which
+     * other calls are served, and returns after the last. Not atomic: if the call fails, repeat it. Requires all members
+     * to run 0.5.0 or later.
+     *
+     * @return the number of removed messages
+     * @throws IllegalArgumentException if the name is invalid
+     * @since 0.5.0
+     */
+    default long purgeTenant(String tenant) {
+        throw new UnsupportedOperationException("purgeTenant");
+    }
 
     /**
      * Returns a {@link BlockingQueue} view of this queue. {@link io.raftqueue.internal.node.QueueView} lists the

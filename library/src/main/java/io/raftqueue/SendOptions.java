@@ -3,12 +3,14 @@ package io.raftqueue;
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.PrintableAscii;
 import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.text.TenantName;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,10 @@ public record SendOptions(
         SetterChecks.between("priority", 0, priority, MAX_PRIORITY);
         if (name != null) {
             MessageName.checked(name);
+        }
+        String tenant = headers.get(ReservedHeaders.TENANT);
+        if (tenant != null) {
+            TenantName.checked(tenant);
         }
         if (group != null && (priority > 0 || name != null)) {
             throw new IllegalArgumentException("a message in a group cannot have a "
@@ -197,5 +203,29 @@ public record SendOptions(
      */
     public SendOptions at(Instant time) {
         return new SendOptions(key, headers, group, delay, timeToLive, priority, name, keepExisting, time);
+    }
+
+    /**
+     * Returns a copy with the given tenant. The tenants of a queue share its consumers fairly: within the highest
+     * priority, the tenant with the fewest leased messages is served next, and equals take turns. The messages of one
+     * tenant stay in FIFO order, and those without a tenant count as one tenant. A tenant combines with every other
+     * option; keys, names and groups stay queue-wide. It is kept in the header {@code raftqueue.tenant}, so options that
+     * copy the headers of a received message have its tenant. Requires all members to run 0.5.0 or later.
+     *
+     * @param value 1 to 128 characters, without control characters
+     * @see RaftQueue#tenants
+     * @since 0.5.0
+     */
+    public SendOptions tenant(String value) {
+        return header(ReservedHeaders.TENANT, Objects.requireNonNull(value, "tenant"));
+    }
+
+    /**
+     * Returns the tenant, or null if there is none.
+     *
+     * @since 0.5.0
+     */
+    public @Nullable String tenant() {
+        return headers.get(ReservedHeaders.TENANT);
     }
 }

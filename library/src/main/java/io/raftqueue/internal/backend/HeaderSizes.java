@@ -54,7 +54,11 @@ public final class HeaderSizes {
         boolean isCurrent(ReplicatedQueueStats stats) {
             ReplicatedQueueStats.Deliveries held = stats.deliveries();
             return (uid == 0 || stats.uid() == uid)
-                    && (stats.headId() < nextId || held.delayed() > 0 || held.blocked() > 0 || held.prioritized() > 0);
+                    && (stats.headId() < nextId
+                            || held.delayed() > 0
+                            || held.blocked() > 0
+                            || held.prioritized() > 0
+                            || held.tenants() > 0);
         }
 
         Note plus(Note later) {

@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.lifecycle.Supervisor;
@@ -134,6 +135,9 @@ public interface QueueBackend extends AutoCloseable {
             return stats == null ? List.of() : stats.redrives();
         });
     }
+
+    /** Up to {@code limit} tenants of a queue, the largest first. The read is linearizable. */
+    CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos);
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
     CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit);

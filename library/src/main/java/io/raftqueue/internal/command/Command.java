@@ -33,6 +33,7 @@ public sealed interface Command
                 StartRedrive,
                 RedriveStep,
                 CancelRedrive,
+                PurgeTenant,
                 Rewrite,
                 ShortenDelays,
                 ExtendExpiry,

@@ -81,6 +81,11 @@ public final class CommandCodec {
         return level > LEVEL_1 && level < LEVEL_5;
     }
 
+    /** Says what a command of this level needs, to follow "a release that" in an error message. */
+    public static String capability(int level) {
+        return level >= LEVEL_9 ? "has tenants (0.5.0)" : "can do this";
+    }
+
     /** Returns the lowest level that a batch of these commands requires. */
     public static int level(List<Command> commands) {
         int highest = LEVEL_1;

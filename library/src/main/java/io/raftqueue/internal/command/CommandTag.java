@@ -58,7 +58,8 @@ public enum CommandTag {
     START_REDRIVE(41, 8, (queue, in, bodies) -> StartRedrive.read(queue, in)),
     REDRIVE_STEP(42, 8, RedriveStep::read),
     CANCEL_REDRIVE(43, 8, (queue, in, bodies) -> new CancelRedrive(queue, in.getNumber("id of a redrive"))),
-    ACK_LEASED(44, 8, DeliveryCommand.AckLeased::read);
+    ACK_LEASED(44, 8, DeliveryCommand.AckLeased::read),
+    PURGE_TENANT(45, 9, PurgeTenant::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -57,6 +57,8 @@ public interface CommandVisitor<C> {
 
     Result visit(CancelRedrive command, C context);
 
+    Result visit(PurgeTenant command, C context);
+
     Result visit(Command.Configure command, C context);
 
     Result visit(Command.Purge command, C context);

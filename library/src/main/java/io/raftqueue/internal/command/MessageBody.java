@@ -144,6 +144,11 @@ public final class MessageBody {
         return headers.get(ReservedHeaders.NAME);
     }
 
+    /** The tenant of the message; null if its header is missing or malformed. */
+    public @Nullable String tenant() {
+        return ReservedHeaders.tenant(headers);
+    }
+
     /** Returns a copy with other headers. */
     public MessageBody withHeaders(Map<String, String> other) {
         return new MessageBody(bytes, offset, size, contentType, other, sentAtMillis, key);

@@ -37,7 +37,7 @@ public final class QueueStatsCodec {
                 .putVarint(deliveries.leased())
                 .putVarint(deliveries.delayed())
                 .putVarint(deliveries.dead())
-                .putVarint(extended ? deliveries.blocked() : blockedForVersion1(stats))
+                .putVarint(extended ? blocked(stats) : blockedForVersion1(stats))
                 .putVarint(deliveries.acked())
                 .putVarint(deliveries.redelivered())
                 .putVarint(deliveries.deadLettered())
@@ -55,6 +55,13 @@ public final class QueueStatsCodec {
         if (extended) {
             stats.settings().writeDeadLetterQueue(out);
         }
+    }
+
+    /** So a client needs to know nothing about tenants to wait for their limits. */
+    private static long blocked(ReplicatedQueueStats stats) {
+        return stats.deliveries().tenantsThrottled()
+                ? Math.min(Integer.MAX_VALUE, stats.depth())
+                : stats.deliveries().blocked();
     }
 
     /** An old client knows no delivery limits, and would ask without pause for the messages that they hold back. */
@@ -89,7 +96,9 @@ public final class QueueStatsCodec {
                         in.getFlag(),
                         extended ? in.getNumber("failed") : 0,
                         extended ? in.getSmallNumber("prioritized") : 0,
-                        extended ? in.getSmallNumber("tokens") : 0),
+                        extended ? in.getSmallNumber("tokens") : 0,
+                        0,
+                        false),
                 extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
                 QueueMetadata.NONE,
                 List.of());

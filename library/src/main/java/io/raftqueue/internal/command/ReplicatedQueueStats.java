@@ -76,6 +76,9 @@ public record ReplicatedQueueStats(
      * @param failed deliveries that were nacked or rejected, or whose lease expired; counted from level 7 on
      * @param prioritized ready messages with a priority above 0
      * @param tokens how many deliveries the rate limit allows at least; 0 if there is none
+     * @param tenants the number of tenants that have messages other than dead letters; not sent to clients
+     * @param tenantsThrottled whether every tenant that has an available message has reached a limit. Clients see those
+     *     messages as blocked instead
      */
     public record Deliveries(
             int leased,
@@ -89,9 +92,11 @@ public record ReplicatedQueueStats(
             boolean headTracked,
             long failed,
             int prioritized,
-            int tokens) {
+            int tokens,
+            int tenants,
+            boolean tenantsThrottled) {
         /** The stats of a queue that has never leased a message. */
-        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, 0);
+        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, 0, 0, false);
     }
 
     /**
@@ -119,9 +124,13 @@ public record ReplicatedQueueStats(
             return get(Setting.FIFO) == 1;
         }
 
-        /** Whether a rate limit or a limit on leases is set. */
+        /** Whether a rate limit or a limit on leases is set, for the queue or its tenants. */
         public boolean limitsDeliveries() {
-            return get(Setting.RATE_MESSAGES) > 0 || get(Setting.MAX_LEASED) > 0;
+            return get(Setting.RATE_MESSAGES) > 0 || get(Setting.MAX_LEASED) > 0 || limitsTenantDeliveries();
+        }
+
+        public boolean limitsTenantDeliveries() {
+            return get(Setting.TENANT_RATE_MESSAGES) > 0 || get(Setting.TENANT_MAX_LEASED) > 0;
         }
 
         public int maxLeased() {
@@ -243,12 +252,14 @@ public record ReplicatedQueueStats(
 
     /**
      * Returns the number of messages that can be delivered now: ready, not blocked by their group, and within the
-     * rate limit.
+     * rate limit. The limits of tenants count only once they hold back all messages.
      *
      * @param leased whether they would be leased, which is subject to the limit on leases
      */
     public long available(boolean leased) {
-        if (settings.get(Setting.PAUSED) == 1 || (leased && deliveries.leased() >= settings.maxLeased())) {
+        if (settings.get(Setting.PAUSED) == 1
+                || deliveries.tenantsThrottled()
+                || (leased && deliveries.leased() >= settings.maxLeased())) {
             return 0;
         }
         long available = depth - deliveries.blocked();
@@ -295,8 +306,10 @@ public record ReplicatedQueueStats(
 
     /** Returns a human-readable description of the queue's contents and limits. */
     public String describeUsage() {
+        long forTenant = settings.get(Setting.TENANT_MAX_MESSAGES);
         return "it holds " + liveMessages() + " messages (" + depth + " ready, " + deliveries.leased() + " leased, "
-                + deliveries.delayed() + " delayed" + (maxMessages() > 0 ? "; maxMessages " + maxMessages() : "") + ")"
+                + deliveries.delayed() + " delayed" + (maxMessages() > 0 ? "; maxMessages " + maxMessages() : "")
+                + (forTenant > 0 ? "; tenantMaxMessages " + forTenant + ", also for those without a tenant" : "") + ")"
                 + (maxBytes() > 0 ? " of " + bytes + " bytes (maxBytes " + maxBytes() + ")" : "");
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.command;
 
 import io.raftqueue.internal.wire.WireReader;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The result of a command. It may refer to bodies but never contains them. */
 public sealed interface Result {
@@ -236,6 +237,13 @@ public sealed interface Result {
         }
     }
 
+    /** Tenants of one queue, the largest first. */
+    record Tenants(List<TenantStats> tenants) implements Result {
+        public Tenants {
+            tenants = List.copyOf(tenants);
+        }
+    }
+
     /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {
@@ -256,8 +264,13 @@ public sealed interface Result {
      * The command was rejected and changed nothing.
      *
      * @param at the zero-based position of the offending message, or -1 if no particular one of several is at fault
+     * @param tenant the tenant that is full, if the queue is not; otherwise null. Only a sender of level 9 can read it
      */
-    record Refused(Refusal reason, int at) implements Result {
+    record Refused(Refusal reason, int at, @Nullable String tenant) implements Result {
+        public Refused(Refusal reason, int at) {
+            this(reason, at, null);
+        }
+
         public Refused(Refusal reason) {
             this(reason, -1);
         }

@@ -1,11 +1,13 @@
 package io.raftqueue.internal.command;
 
+import io.raftqueue.internal.text.TenantName;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.RecordTable;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +98,20 @@ public final class ResultCodec {
             .add(
                     Result.Redrives.class,
                     (result, out) -> RedriveProgress.writeAll(result.redrives(), out),
-                    in -> new Result.Redrives(RedriveProgress.readAll(in)));
+                    in -> new Result.Redrives(RedriveProgress.readAll(in)))
+            .add(
+                    Result.Tenants.class,
+                    (result, out) -> TenantStats.writeAll(result.tenants(), out),
+                    in -> new Result.Tenants(TenantStats.readAll(in)))
+            .add(
+                    Result.Refused.class,
+                    (refused, out) -> out.putByte(refused.reason().number())
+                            .putVarint(refused.at())
+                            .putString(Objects.requireNonNull(refused.tenant())),
+                    in -> new Result.Refused(
+                            Result.Refusal.read(in),
+                            in.getSmallNumber("position of a message"),
+                            in.getString(TenantName.MAX_BYTES, "name of a tenant")));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
@@ -111,6 +126,9 @@ public final class ResultCodec {
 
     /** The tag of a {@link Result.Leased} with what only leases of level 8 report. */
     private static final int LEASED_WITH_ORDER = 20;
+
+    /** The tag of a {@link Result.Refused} that names a tenant. */
+    private static final int REFUSED_TENANT = 23;
 
     private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
@@ -164,7 +182,7 @@ public final class ResultCodec {
 
     private static int tag(Result result) {
         if (result instanceof Result.Refused refused && refused.at() >= 0) {
-            return REFUSED_MESSAGE;
+            return refused.tenant() == null ? REFUSED_MESSAGE : REFUSED_TENANT;
         } else if (result instanceof Result.Leased leased
                 && (leased.expirations() != Result.Leased.NOT_REPORTED || leased.runEnd() > 0)) {
             return LEASED_WITH_ORDER;

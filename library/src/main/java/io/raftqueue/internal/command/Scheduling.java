@@ -7,14 +7,16 @@ package io.raftqueue.internal.command;
  * @param priority 0 to {@link MessageBody#MAX_PRIORITY}
  * @param fixedTime whether the delay was derived from a point in time, and so differs when the send is retried
  * @param ttlFromQueue whether the TTL is what remains of a queue's, and so does not count as the message's own. Needs level 8
+ * @param hasTenant makes the send wait for level 9, below which its {@link MessageBody#tenant} would be ignored
  */
-public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean ttlFromQueue) {
+public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean ttlFromQueue, boolean hasTenant) {
     public static final Scheduling NONE = new Scheduling(0, OnName.UNNAMED, false);
 
     private static final int PRIORITY_MASK = 15;
     private static final int ON_NAME_SHIFT = 4;
     private static final int FIXED_TIME = 64;
     static final int TTL_FROM_QUEUE = 128;
+    static final int HAS_TENANT = 256;
 
     /** What happens if a message with the same {@link MessageBody#name} is waiting. */
     public enum OnName {
@@ -37,7 +39,7 @@ public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean
     }
 
     public Scheduling(int priority, OnName onName, boolean fixedTime) {
-        this(priority, onName, fixedTime, false);
+        this(priority, onName, fixedTime, false, false);
     }
 
     public boolean isNamed() {
@@ -49,7 +51,8 @@ public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean
         return priority
                 | onName.number << ON_NAME_SHIFT
                 | (fixedTime ? FIXED_TIME : 0)
-                | (ttlFromQueue ? TTL_FROM_QUEUE : 0);
+                | (ttlFromQueue ? TTL_FROM_QUEUE : 0)
+                | (hasTenant ? HAS_TENANT : 0);
     }
 
     static Scheduling of(long number) {
@@ -57,12 +60,13 @@ public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean
             return NONE;
         }
         for (OnName onName : OnName.values()) {
-            if (number < 2 * TTL_FROM_QUEUE && onName.number == (number >> ON_NAME_SHIFT & 3)) {
+            if (number < 2 * HAS_TENANT && onName.number == (number >> ON_NAME_SHIFT & 3)) {
                 return new Scheduling(
                         (int) number & PRIORITY_MASK,
                         onName,
                         (number & FIXED_TIME) != 0,
-                        (number & TTL_FROM_QUEUE) != 0);
+                        (number & TTL_FROM_QUEUE) != 0,
+                        (number & HAS_TENANT) != 0);
             }
         }
         throw new IllegalArgumentException("unknown scheduling options " + number);

@@ -49,6 +49,9 @@ public sealed interface SendingCommand extends Command {
 
         @Override
         public int level() {
+            if (mode != null && WithOptions.hasScheduling(sendings, Scheduling.HAS_TENANT)) {
+                return CommandCodec.LEVEL_9;
+            }
             return mode != null && WithOptions.hasScheduling(sendings, Scheduling.TTL_FROM_QUEUE)
                     ? CommandCodec.LEVEL_8
                     : tag().level;
@@ -150,6 +153,11 @@ public sealed interface SendingCommand extends Command {
         @Override
         public CommandTag tag() {
             return CommandTag.SEND_MANY;
+        }
+
+        @Override
+        public int level() {
+            return TargetedSend.level(sends, tag());
         }
 
         @Override
@@ -287,6 +295,11 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
+        public int level() {
+            return TargetedSend.level(sends, tag());
+        }
+
+        @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(queueUid);
             out.accept(delivery.id());
@@ -347,6 +360,12 @@ public sealed interface SendingCommand extends Command {
 
         public MessageBody message() {
             return sending.message();
+        }
+
+        private static int level(List<TargetedSend> sends, CommandTag tag) {
+            return sends.stream().anyMatch(send -> send.sending().scheduling().hasTenant())
+                    ? CommandCodec.LEVEL_9
+                    : tag.level;
         }
 
         private static void writeAll(List<TargetedSend> sends, int optionCount, LongConsumer out) {

@@ -51,7 +51,17 @@ public enum Setting {
     /** 1 for an SQS FIFO queue, whose {@link #DELAY} also applies to groups. Fixed when the queue is created. */
     FIFO(16, 7, 0, 1, 0),
     /** 1 if SQS receives lease runs of groups. */
-    PIPELINED_RECEIVES(17, 8, 0, 1, 0);
+    PIPELINED_RECEIVES(17, 8, 0, 1, 0),
+    /** The number of leased messages at which a tenant is not served; 0 for no limit. */
+    TENANT_MAX_LEASED(18, 9, 0, ReplicatedQueueStats.MAX_LEASED, 0),
+    /** Like {@link #RATE_MESSAGES}, for each tenant. */
+    TENANT_RATE_MESSAGES(19, 9, 0, 1_000_000, 0),
+    /** The period of the tenants' rate limit. */
+    TENANT_RATE_PERIOD(20, 9, 1, 86_400_000, 1_000),
+    /** The number of ready, leased and delayed messages at which a tenant's sends are refused; 0 for no limit. */
+    TENANT_MAX_MESSAGES(21, 9, 0, Long.MAX_VALUE, 0),
+    /** 1 if SQS sends to a standard queue take their group id as the tenant. */
+    FAIR_RECEIVES(22, 9, 0, 1, 0);
 
     private static final int LOW_DELIVERY_LIMIT = 3;
 

@@ -8,7 +8,8 @@
  * <ul>
  * <li>{@code Command}, {@code SendingCommand} and {@code DeliveryCommand}: most commands, each with its validation and
  *     encoding. {@code ClientCommand} adds a client's sequence number to any of them.
- * <li>{@code Redrive}, {@code StartRedrive}, {@code CancelRedrive} and {@code ExtendExpiry}: changes of many messages.
+ * <li>{@code Redrive}, {@code StartRedrive}, {@code CancelRedrive}, {@code ExtendExpiry} and {@code PurgeTenant}: changes of
+ *     many messages.
  *     {@code RedriveStep}, {@code MoveDeadLetters}, {@code ShortenDelays} and {@code Rewrite}: what only the leader proposes.
  * <li>{@code CommandTag}: the number and format level of each command; {@code CommandVisitor}: dispatch by its type.
  * <li>{@code CommandBatch}, {@code CommandCodec}: the commands of one Raft entry; {@code EncodedMessages}: the messages of a

@@ -66,7 +66,8 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
         nextPriority = byPriority ? MessageBody.MAX_PRIORITY : 0;
         nextId = 0;
         missed = false;
-        QueueBackend.Messages waiting = fetchPage(Math.min(PAGE_SIZE, limit));
+        QueueBackend.Messages head = pollable && limit == 1 && before != null ? fetchHead(before.headId()) : null;
+        QueueBackend.Messages waiting = head != null ? head : fetchPage(Math.min(PAGE_SIZE, limit));
         queueUid = waiting.queueUid();
         add(waiting);
         // Read after the messages, so that it covers them.
@@ -77,6 +78,12 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
             nextPriority = 0;
             endId = 0;
         }
+    }
+
+    /** Among tenants, the next message need not be the oldest. Returns null if it has left meanwhile. */
+    private QueueBackend.@Nullable Messages fetchHead(long id) {
+        QueueBackend.Messages found = Calls.await(backend.messages(queue, READY, id, 1));
+        return found.messages().stream().anyMatch(message -> message.id() == id && !message.blocked()) ? found : null;
     }
 
     private QueueBackend.Messages fetchPage(int max) {

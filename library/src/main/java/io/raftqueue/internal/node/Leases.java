@@ -396,7 +396,7 @@ final class Leases<T> implements WorkSource<T> {
                     } else if (result instanceof Result.Refused refused) {
                         if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
                             throw node.refusals.of(queue.name(), refused);
-                        } else if (refused.reason() == Result.Refusal.TOO_LARGE) {
+                        } else if (refused.reason() == Result.Refusal.TOO_LARGE || refused.tenant() != null) {
                             throw node.refusals.of(all.get(refused.at()).queue(), refused);
                         }
                         throw refused.reason() == Result.Refusal.KEY_REUSED

@@ -89,7 +89,9 @@ final class Payloads<T> {
         MessageBody encoded = encode(payload, SendOptions.none());
         var headers = new LinkedHashMap<>(original.headers());
         encoded.headers().forEach((name, value) -> {
-            if (!MessageBody.isTraceHeader(name) && !ReservedHeaders.isReserved(name)) {
+            if (!MessageBody.isTraceHeader(name)
+                    && !ReservedHeaders.isReserved(name)
+                    && !ReservedHeaders.OPTIONS.contains(name)) {
                 headers.put(name, value);
             }
         });

@@ -44,7 +44,7 @@ final class Refusals {
         }
         int number = refused.at() + 1;
         return switch (refused.reason()) {
-            case QUEUE_FULL -> queueFull(queue);
+            case QUEUE_FULL -> refused.tenant() == null ? queueFull(queue) : tenantFull(queue, refused.tenant());
             case TOO_MANY_QUEUES ->
                 new QueueFullException("queue " + queue + " was not created: the maximum is "
                         + ReplicatedQueueStats.MAX_QUEUES + " queues, or " + ReplicatedQueueStats.DEFAULT_MAX_QUEUES
@@ -81,6 +81,15 @@ final class Refusals {
                 throw new IllegalStateException(
                         "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
         };
+    }
+
+    private QueueFullException tenantFull(String queue, String tenant) {
+        listeners.queueFull(queue);
+        return QueueFullException.ofTenant(
+                tenant,
+                "tenant " + tenant + " of queue " + queue + " is full: it would have more ready, leased and delayed"
+                        + " messages than the setting tenantMaxMessages allows; nothing was stored, and other tenants"
+                        + " can still send: consume or purge its messages, or raise the limit");
     }
 
     private QueueFullException queueFull(String queue) {

@@ -19,6 +19,7 @@ import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.TakenMessages;
+import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -648,6 +649,16 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         handle.checkOpen();
         Result result = Calls.await(propose(new Command.Purge(name)));
         return result instanceof Result.Purged purged ? purged.count() : 0; // rejected: the queue does not exist
+    }
+
+    @Override
+    public List<TenantStatus> tenants(int limit) {
+        return QueueTenants.list(this, limit);
+    }
+
+    @Override
+    public long purgeTenant(String tenant) {
+        return QueueTenants.purge(this, tenant);
     }
 
     @Override

@@ -120,7 +120,12 @@ final class SendCommands<T> {
                 body,
                 delay,
                 timeToLive,
-                new Scheduling(options.priority(), onName, withAck && options.at() != null, ttlFromQueue));
+                new Scheduling(
+                        options.priority(),
+                        onName,
+                        withAck && options.at() != null,
+                        ttlFromQueue,
+                        options.tenant() != null));
     }
 
     private Duration until(Instant at) {

@@ -42,8 +42,11 @@ final class AtomicSend {
         /** Caches the content fingerprints, which are expensive to compute. */
         final Map<String, Long> newKeys = new TreeMap<>();
 
-        /** The sizes of the named messages that the command has stored so far. */
-        final Map<String, Long> newNames = new TreeMap<>();
+        /** The named messages that the command has stored so far. */
+        final Map<String, Counted> newNames = new TreeMap<>();
+
+        /** The net growth of each tenant, if they have a limit. */
+        final Map<String, Long> tenants = new TreeMap<>();
 
         int stored;
 
@@ -56,6 +59,25 @@ final class AtomicSend {
             this.queue = queue;
             this.settings = queue == null ? Settings.INITIAL : queue.settings();
             this.firstPosition = firstPosition;
+        }
+
+        boolean limitsTenants() {
+            return settings.get(Setting.TENANT_MAX_MESSAGES) > 0;
+        }
+
+        void add(Counted message, int sign) {
+            messages += sign;
+            bytes += sign * message.bytes();
+            if (limitsTenants()) {
+                tenants.merge(message.tenant(), (long) sign, Long::sum);
+            }
+        }
+    }
+
+    /** What a message counts towards the limits. */
+    private record Counted(long bytes, String tenant) {
+        Counted(QueueData queue, TrackedMessage message) {
+            this(message.bytes, TenantRules.nameOf(queue, message));
         }
     }
 
@@ -87,8 +109,7 @@ final class AtomicSend {
         ackedQueue = queue.uid();
         ackedId = message.id;
         Target target = new Target(queue, 0);
-        target.messages = -1;
-        target.bytes = -message.bytes;
+        target.add(new Counted(queue, message), -1);
         targets.put(queue.name(), target);
         return check();
     }
@@ -122,10 +143,10 @@ final class AtomicSend {
     }
 
     private void count(Target target, OutgoingMessage item) {
-        long size = item.message().size();
+        var counted = new Counted(item.message().size(), TenantRules.nameOf(item.message(), queues.rules()));
         if (item.scheduling().isNamed()) {
             String name = Objects.requireNonNull(item.message().name());
-            Long earlier = target.newNames.get(name);
+            Counted earlier = target.newNames.get(name);
             TrackedMessage waiting = earlier != null || target.queue == null
                     ? null
                     : deliverableHolder(
@@ -134,14 +155,16 @@ final class AtomicSend {
                 if (keeps(item, waiting)) {
                     return;
                 }
-                target.messages--;
-                target.bytes -= earlier != null ? earlier : Objects.requireNonNull(waiting).bytes;
+                target.add(
+                        earlier != null
+                                ? earlier
+                                : new Counted(Objects.requireNonNull(target.queue), Objects.requireNonNull(waiting)),
+                        -1);
             }
-            target.newNames.put(name, size);
+            target.newNames.put(name, counted);
         }
         target.stored++;
-        target.messages++;
-        target.bytes += size;
+        target.add(counted, 1);
     }
 
     /** Returns the waiting message that a send of this name replaces or keeps. Any other holder only loses the name. */
@@ -196,13 +219,30 @@ final class AtomicSend {
         }
         for (Target target : targets.values()) {
             QueueData queue = target.queue;
-            if (queue != null && target.stored > 0 && !queue.hasCapacityFor(target.messages, target.bytes)) {
+            Result.Refused full = queue == null || target.stored == 0 ? null : checkCapacity(queue, target);
+            if (queue != null && full != null) {
                 queues.touched.add(queue);
                 queue.countRefused(target.stored);
-                return new Result.Refused(Refusal.QUEUE_FULL, target.firstPosition);
+                return full;
             }
         }
         return queues.hasCapacityFor(newQueues) ? null : new Result.Refused(Refusal.TOO_MANY_QUEUES);
+    }
+
+    private Result.@Nullable Refused checkCapacity(QueueData queue, Target target) {
+        if (!queue.hasCapacityFor(target.messages, target.bytes)) {
+            return new Result.Refused(Refusal.QUEUE_FULL, target.firstPosition);
+        }
+        for (int i = 0; target.limitsTenants() && i < sendings.size(); i++) {
+            OutgoingMessage item = sendings.get(i);
+            String tenant = TenantRules.nameOf(item.message(), queues.rules());
+            if (queueAt.apply(i).equals(queue.name())
+                    && !TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L))) {
+                return new Result.Refused(
+                        Refusal.QUEUE_FULL, i, item.scheduling().hasTenant() ? tenant : null);
+            }
+        }
+        return null;
     }
 
     private boolean hasKeyReserveFor(int newKeys) {

@@ -7,6 +7,7 @@ import io.raftqueue.internal.command.CommandVisitor;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.Result;
@@ -238,6 +239,12 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     public Result visit(Command.Purge command, BatchContext batch) {
         QueueData queue = touch(command, batch);
         return queue == null ? noSuchQueue() : new Result.Purged(queue.purge(batch));
+    }
+
+    @Override
+    public Result visit(PurgeTenant command, BatchContext batch) {
+        QueueData queue = touch(command, batch);
+        return queue == null ? noSuchQueue() : TenantRules.purge(command, queue, batch);
     }
 
     @Override

@@ -93,6 +93,8 @@ final class DeliveryRules {
         }
         processed += expireRange(queue, end - processed);
         processed += queue.releasePurged(end - processed, runs);
+        Tenants tenants = queue.tracked.tenants();
+        processed += tenants == null ? 0 : tenants.processDue(time, end - processed);
         TokenBucket rateLimit = queue.rateLimit();
         if (rateLimit != null && rateLimit.nextDue() <= time) {
             rateLimit.refill(time);
@@ -226,9 +228,10 @@ final class DeliveryRules {
 
     /**
      * Passes runs from the head to {@code remove}, within the limits of the command and the queue. All have the same
-     * delivery count, so that a message that has failed before does not share a batch with new ones.
+     * delivery count, so that a message that has failed before does not share a batch with new ones. Among tenants they may
+     * differ, or the failures of one would shorten the fetches for all.
      *
-     * @param mixesFrom the exception: the delivery count from which counts may differ
+     * @param mixesCountsFrom another exception: the delivery count from which counts may differ
      * @param inRuns selects the messages of a pipelined lease; otherwise null
      */
     private void fetch(
@@ -236,9 +239,11 @@ final class DeliveryRules {
             int max,
             long maxBytes,
             boolean multiRun,
-            int mixesFrom,
+            int mixesCountsFrom,
             @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
+        Tenants tenants = queue.tracked.competingTenants();
+        int mixesFrom = tenants != null && tenants.count() > 0 ? 0 : mixesCountsFrom;
         TokenBucket rateLimit = queue.rateLimit();
         int messagesLeft = max;
         if (rateLimit != null) {
@@ -261,6 +266,9 @@ final class DeliveryRules {
             deliveries = run.deliveries();
             messagesLeft -= run.count();
             bytesLeft -= maxBytes == 0 ? 0 : run.maxBytes();
+            if (tenants != null) {
+                tenants.onServed(run.tenant(), run.count(), time);
+            }
             remove.accept(run);
             if (rateLimit != null) {
                 rateLimit.consume(run.count());
@@ -549,13 +557,19 @@ final class DeliveryRules {
                 }
                 return true;
             }
-            if (!held && queue.setting(Setting.MAX_LEASED) > 0 && freeLeases(queue) <= 0) {
+            if (!held && !hasFreeLeaseFor(queue, message)) {
                 return false; // another message has taken its place
             }
             long until = held && !extend.exact() ? message.until : 0;
             queue.tracked.setState(message, StoredState.LEASED, Math.max(until, time + millis));
             return true;
         });
+    }
+
+    private static boolean hasFreeLeaseFor(QueueData queue, TrackedMessage message) {
+        Tenants tenants = queue.tracked.tenants();
+        return (queue.setting(Setting.MAX_LEASED) == 0 || freeLeases(queue) > 0)
+                && (tenants == null || tenants.freeLeases(message.tenant, queue.tracked.count(StoredState.LEASED)) > 0);
     }
 
     Result requeue(QueueData queue, DeliveryCommand.Requeue requeue) {
@@ -574,6 +588,7 @@ final class DeliveryRules {
             return new Result.Requeued(0);
         }
         queue.bodies.replace(message, edit.message(), slot, uids, runs, rules);
+        message.tenant = queue.tracked.tenantOf(edit.message(), rules);
         requeue(queue, message);
         return new Result.Requeued(1);
     }

@@ -10,6 +10,12 @@ import java.util.List;
  * @param maxBytes an upper bound on their payload bytes
  */
 record HeadRun(List<TrackedMessage> tracked, int count, long maxBytes) {
+    static final HeadRun NONE = new HeadRun(List.of(), 0, 0);
+
+    long tenant() {
+        return tracked.isEmpty() ? Tenants.NONE : tracked.get(0).tenant;
+    }
+
     int deliveries() {
         return tracked.isEmpty() ? 0 : tracked.get(0).deliveries;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forms the runs of one pipelined lease. A run is messages that one consumer starts in order: those of a group, or those
- * without a group. Its messages have the same {@link TrackedMessage#entry} and {@link TrackedMessage#runEnd}.
+ * of one tenant without a group. Its messages have the same {@link TrackedMessage#entry} and {@link TrackedMessage#runEnd}.
  *
  * <p>Each group gets its whole run before the next one starts, so that a lease takes no more groups than it needs.
  */
@@ -19,12 +19,13 @@ final class LeasedRuns {
     private final DeliveryCommand.Pipelining pipelining;
     private final long time;
 
-    /** The last id of each run, by group; 0 stands for no group. */
+    /** The last id of each run, by {@link #key}. */
     private final Map<Long, Long> ends = new TreeMap<>();
 
     /** The group of the latest message, its id, and the length of its run. */
     private long group;
 
+    private long tenant;
     private long lastId;
     private int length;
 
@@ -41,6 +42,8 @@ final class LeasedRuns {
                 group == 0 || length >= pipelining.runLength() ? null : queue.tracked.nextInGroup(group, lastId);
         boolean deliverable = next != null
                 && next.state == StoredState.READY
+                && next.tenant == tenant
+                && queue.tracked.allowance(tenant, time) > 0
                 && !next.hasExpired(time)
                 && !DeliveryRules.isExhausted(queue, next);
         return next != null && deliverable ? new HeadRun(List.of(next), 1, next.fetchBytes()) : null;
@@ -52,8 +55,9 @@ final class LeasedRuns {
         if (first != null && first.group != 0) {
             return queue.headRun(1, maxBytes, time);
         }
-        if ((first == null ? queue.range().firstId() : first.id) < ends.getOrDefault(0L, 0L)) {
-            return new HeadRun(List.of(), 0, 0); // a lower priority, and the ids of a run must ascend
+        long end = ends.getOrDefault(first == null ? Tenants.NONE : key(first), 0L);
+        if ((first == null ? queue.range().firstId() : first.id) < end) {
+            return HeadRun.NONE; // a lower priority, and the ids of a run must ascend
         }
         // The limit doubles, so that a grouped message after a few others does not cost a look at all that follow it.
         for (int limit = first == null ? max : Math.min(max, 2); ; limit = Math.min(max, 2 * limit)) {
@@ -70,24 +74,31 @@ final class LeasedRuns {
 
     /**
      * Adds messages from {@link #continuation} or {@link #head} to their run, and returns whether they must be stored now,
-     * to leave the head of the queue. A continuation is blocked by its group anyway, so it waits for {@link #finish}.
+     * to leave the head of the queue. A continuation is blocked by its group anyway, so it waits for {@link #finish},
+     * unless it counts towards the leases of a tenant.
      */
     boolean add(List<TrackedMessage> part) {
         TrackedMessage last = part.get(part.size() - 1);
         boolean continues = group != 0 && last.group == group;
         length = continues ? length + 1 : 1;
         group = last.group;
+        tenant = last.tenant;
         lastId = last.id;
         if (group != 0 || pipelining.sequential()) {
-            ends.put(group, last.id);
+            ends.put(key(last), last.id);
             part.forEach(message -> message.runEnd = continues ? 0 : last.id);
         }
-        return !continues;
+        return !continues || queue.tracked.competingTenants() != null;
+    }
+
+    /** Identifies the run of a message. The hash of a group is odd. */
+    private static long key(TrackedMessage message) {
+        return message.group != 0 ? message.group : 2 * message.tenant;
     }
 
     /** Stores these messages with the end of their run, unless they already are. Call it once the lease is complete. */
     void finish(List<TrackedMessage> part) {
-        long end = ends.getOrDefault(part.get(0).group, 0L);
+        long end = ends.getOrDefault(key(part.get(0)), 0L);
         if (part.get(0).runEnd != end) {
             for (TrackedMessage message : part) {
                 message.runEnd = end;

@@ -28,6 +28,9 @@ final class MessageTable {
     /** Tags a message whose latest delivery can still be settled. */
     static final long OPEN_DELIVERY = READY_WITHOUT_PRIORITY << 1;
 
+    /** Followed by the other priorities of available messages without a tenant. */
+    private static final int FIRST_TAG_WITHOUT_TENANT = FIRST_PRIORITY_TAG + PRIORITIES + 2;
+
     // Columns.
     private static final int ID = 0;
     private static final int FLAGS = 1;
@@ -65,8 +68,9 @@ final class MessageTable {
 
     private static final int MAX_BYTES = 21;
     private static final int METADATA_BYTES = 22;
+    private static final int TENANT = 23;
 
-    private static final int COLUMNS = 23;
+    private static final int COLUMNS = 24;
 
     // Flags. Those that vary most come first, so that the column usually takes one byte.
     private static final int STATE_MASK = 7;
@@ -81,6 +85,7 @@ final class MessageTable {
     private static final int PURGED = 1 << 13;
     private static final int RELEASED = 1 << 14;
     private static final int EXPIRATIONS_SHIFT = 15;
+    private static final int HAS_TENANT = 1 << 18;
 
     private static final Summary TAGS = Summary.union(0, FLAGS, MessageTable::tags);
     private static final Summary DUE = Summary.minimum(1, DUE_AT);
@@ -126,11 +131,16 @@ final class MessageTable {
         return 1L << (FIRST_PRIORITY_TAG + priority);
     }
 
+    static long availableWithoutTenantTag(int priority) {
+        return 1L << (FIRST_TAG_WITHOUT_TENANT + priority);
+    }
+
     private static long tags(long flags) {
         long state = flags & STATE_MASK;
         int priority = (int) (flags >>> PRIORITY_SHIFT) & PRIORITY_MASK;
         return (1L << state)
                 | ((flags & AVAILABLE) != 0 ? availableTag(priority) : 0)
+                | ((flags & (AVAILABLE | HAS_TENANT)) == AVAILABLE ? availableWithoutTenantTag(priority) : 0)
                 | (state == StoredState.READY.number() && priority == 0 ? READY_WITHOUT_PRIORITY : 0)
                 | ((flags & OPEN) != 0 ? OPEN_DELIVERY : 0);
     }
@@ -189,9 +199,9 @@ final class MessageTable {
         return decode(rows.firstMatch(TAGS, tags, fromId));
     }
 
-    /** Returns the highest priority of an available message. There must be one. */
-    int highestPriority() {
-        long available = (rows.summarize(TAGS) >>> FIRST_PRIORITY_TAG) & ((1L << PRIORITIES) - 1);
+    /** Returns the highest priority of an available message without a tenant, or -1. */
+    int highestPriorityWithoutTenant() {
+        long available = (rows.summarize(TAGS) >>> FIRST_TAG_WITHOUT_TENANT) & ((1L << PRIORITIES) - 1);
         return Long.SIZE - 1 - Long.numberOfLeadingZeros(available);
     }
 
@@ -271,6 +281,7 @@ final class MessageTable {
                 | (message.lostName ? LOST_NAME : 0)
                 | (message.purged ? PURGED : 0)
                 | (message.released ? RELEASED : 0)
+                | (message.tenant != Tenants.NONE ? HAS_TENANT : 0)
                 | (message.expirations << EXPIRATIONS_SHIFT);
         row[BYTES] = message.bytes;
         row[MAX_BYTES] = message.maxBytes;
@@ -293,6 +304,7 @@ final class MessageTable {
         row[NAME_LOW] = name == null ? 0 : name.getLeastSignificantBits();
         row[FIRST_DELIVERY] = message.firstDeliveredAtMillis;
         row[RUN_END] = message.runEnd == 0 ? 0 : message.runEnd - message.id + 1;
+        row[TENANT] = message.tenant;
         return row;
     }
 
@@ -333,6 +345,7 @@ final class MessageTable {
         message.errorBody = row.get(ERROR_BODY);
         message.errorBytes = (int) row.get(ERROR_BYTES);
         message.firstDeliveredAtMillis = row.get(FIRST_DELIVERY);
+        message.tenant = row.get(TENANT);
         long toRunEnd = row.get(RUN_END);
         message.runEnd = toRunEnd == 0 ? 0 : id + toRunEnd - 1;
         return message;

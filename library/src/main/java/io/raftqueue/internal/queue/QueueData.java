@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one queue. Most messages are stored as a range of ids with aggregate sizes. A message has its own
- * {@link TrackedMessage} if it was leased or returned, has its own delay, group, TTL, priority or name, or is
- * dead-lettered on expiry. Ready messages are delivered by descending priority, and then by id.
+ * {@link TrackedMessage} if it was leased or returned, has its own delay, group, TTL, priority, name or tenant,
+ * or is dead-lettered on expiry. Ready messages are delivered by descending priority, then by the turn of their
+ * {@linkplain Tenants tenant}, and then by id.
  */
 final class QueueData {
     private final String name;
@@ -137,20 +138,30 @@ final class QueueData {
         return rateLimit;
     }
 
-    /** Whether messages wait only for an entry at this time to refill the rate limit. */
+    /** Whether messages wait only for an entry at this time to refill a rate limit. */
     boolean awaitsRefill(long time) {
-        return rateLimit != null && rateLimit.nextDue() <= time && (!range.isEmpty() || tracked.firstReady() != null);
+        Tenants tenants = tracked.tenants();
+        boolean refills =
+                (rateLimit != null && rateLimit.nextDue() <= time) || (tenants != null && tenants.awaitsRefill(time));
+        return refills && (!range.isEmpty() || tracked.hasAvailable());
     }
 
     long setting(Setting setting) {
         return settings.get(setting);
     }
 
-    /** Returns the next message to deliver if it is tracked; null if it is in the range or no message is ready. */
+    /** Returns the next message to deliver if it is tracked; null if it is in the range or none can be delivered. */
     @Nullable
     TrackedMessage trackedHead() {
-        TrackedMessage ready = tracked.firstReady();
-        return ready != null && (ready.priority > 0 || ready.id < range.firstId() || range.isEmpty()) ? ready : null;
+        return trackedHead(tracked.nextTurn(!range.isEmpty()));
+    }
+
+    private @Nullable TrackedMessage trackedHead(Tenants.@Nullable Turn turn) {
+        TrackedMessage ready = turn == null ? null : tracked.firstReady(turn);
+        if (ready == null || ready.tenant != Tenants.NONE || ready.priority > 0) {
+            return ready;
+        }
+        return ready.id < range.firstId() || range.isEmpty() ? ready : null;
     }
 
     /** Whether the next message to deliver has expired. */
@@ -191,7 +202,9 @@ final class QueueData {
         long ttl = timeToLive >= 0 ? timeToLive : setting(Setting.TIME_TO_LIVE);
         boolean limited = setting(Setting.MAX_BYTES) > 0;
         long expires = ttl == 0 ? 0 : time + ttl;
+        long tenant = tracked.tenantOf(message, rules);
         if (scheduling.priority() == 0
+                && tenant == Tenants.NONE
                 && !scheduling.isNamed()
                 && !settings.requiresTracking(group != null, delay, timeToLive)) {
             range.add(message.size(), rules.metadataBytes(message), message.sentAtMillis(), expires, ttl, limited);
@@ -204,6 +217,7 @@ final class QueueData {
         trackedMessage.expires = expires;
         trackedMessage.timeToLive = scheduling.ttlFromQueue() ? -1 : timeToLive;
         trackedMessage.group = Groups.hash(group);
+        trackedMessage.tenant = tenant;
         trackedMessage.priority = (byte) scheduling.priority();
         if (scheduling.isNamed()) {
             trackedMessage.name = tracked.names().hash(Objects.requireNonNull(message.name()));
@@ -241,6 +255,7 @@ final class QueueData {
         long body = bodies.secondary.add(slot, batch.uids, batch.runs);
         TrackedMessage restored = new TrackedMessage(id, bodies.secondary.uid(), body, message, batch.queues.rules());
         restored.group = Groups.hash(message.group());
+        restored.tenant = tracked.tenantOf(message, batch.queues.rules());
         if (restored.group == 0 && batch.queues.rules().has(Rule.HAS_PRIORITIES_AND_NAMES)) {
             restored.priority = (byte) message.priority();
             String messageName = message.name();
@@ -290,8 +305,13 @@ final class QueueData {
      *
      * @param maxBytes 0 for no limit. The first message is included whatever its size
      */
-    HeadRun headRun(int max, long maxBytes, long time) {
-        TrackedMessage head = trackedHead();
+    HeadRun headRun(int wanted, long maxBytes, long time) {
+        Tenants.Turn turn = tracked.nextTurn(!range.isEmpty());
+        if (turn == null) {
+            return HeadRun.NONE;
+        }
+        int max = turn.contested() ? 1 : Math.min(wanted, tracked.allowance(turn.tenant(), time));
+        TrackedMessage head = trackedHead(turn);
         List<TrackedMessage> run = head == null ? List.of() : tracked.readyRun(head, max, maxBytes, time);
         if (run.isEmpty()) {
             int contiguous = (int) Math.min(max, bodies.moved().contiguousCount(range.firstId()));
@@ -463,12 +483,19 @@ final class QueueData {
     int releasePurged(int limit, ChangeRuns runs) {
         int steps = 0;
         while (steps < limit && !purges.isEmpty()) {
-            steps += purges.get(0).release(limit - steps, message -> onRemoved(message, false, runs), bodies, runs);
+            steps += purges.get(0).release(limit - steps, message -> onReleased(message, runs), bodies, runs);
             if (purges.get(0).isEmpty()) {
                 purges.remove(0);
             }
         }
         return steps;
+    }
+
+    private void onReleased(TrackedMessage purged, ChangeRuns runs) {
+        onRemoved(purged, false, runs);
+        if (purged.tenant != Tenants.NONE) {
+            tracked.useTenants().forgetIfUnused(purged.tenant);
+        }
     }
 
     ReplicatedQueueStats.Settings settings() {
@@ -477,6 +504,9 @@ final class QueueData {
 
     void setSettings(ReplicatedQueueStats.Settings changed, long time, Rules rules) {
         settings = changed;
+        if (tracked.tenants() != null || changed.limitsTenantDeliveries()) {
+            tracked.useTenants().configure(changed, true);
+        }
         if (changed.get(Setting.RATE_MESSAGES) == 0) {
             rateLimit = null;
         } else if (rateLimit == null) {
@@ -521,7 +551,9 @@ final class QueueData {
     }
 
     ReplicatedQueueStats stats() {
-        TrackedMessage head = trackedHead();
+        Tenants tenants = tracked.tenants();
+        Tenants.Turn turn = tracked.nextTurn(!range.isEmpty());
+        TrackedMessage head = trackedHead(turn);
         return new ReplicatedQueueStats(
                 name,
                 uid,
@@ -546,7 +578,9 @@ final class QueueData {
                         head != null,
                         counters.failed,
                         tracked.prioritized(),
-                        rateLimit == null ? 0 : rateLimit.tokens()),
+                        rateLimit == null ? 0 : rateLimit.tokens(),
+                        tenants == null ? 0 : tenants.count(),
+                        turn == null && (!range.isEmpty() || tracked.hasAvailable())),
                 settings,
                 metadata,
                 redrives.progress());
@@ -658,6 +692,9 @@ final class QueueData {
             image.out().putVarint(lastRequeueEntry);
             redrives.write(image.out(), level);
         }
+        if (level >= CommandCodec.LEVEL_9) {
+            TenantRules.write(this, image);
+        }
     }
 
     private void writeLevel5(Image image, int level) {
@@ -713,6 +750,9 @@ final class QueueData {
             queue.redrives.read(name, in, level);
         }
         queue.settings = settings;
+        if (level >= CommandCodec.LEVEL_9) {
+            TenantRules.read(queue, in);
+        }
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");
         }

@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -299,7 +300,13 @@ public final class QueueState {
         return found == null ? List.of() : found.select(selection);
     }
 
-    /** Whether a queue has messages that its rate limit would allow after an entry at the given time. */
+    /** Returns up to {@code limit} tenants of a queue, the largest first. */
+    public List<TenantStats> tenants(String queue, int limit) {
+        QueueData found = queues.find(queue);
+        return found == null ? List.of() : TenantRules.largest(found, limit);
+    }
+
+    /** Whether a queue has messages that a rate limit would allow after an entry at the given time. */
     public boolean awaitsRefill(long clusterTime) {
         return queues.awaitsRefill(clusterTime);
     }

@@ -166,11 +166,15 @@ final class Queues {
     /** See {@link QueueState#heapUsage}. */
     HeapUsage heapUsage(long minBytes) {
         Map<String, Long> large = new TreeMap<>();
+        Map<String, Map<String, Long>> byTenant = new TreeMap<>();
         long[] ofQueues = {indexedBytes};
         if (minBytes < Long.MAX_VALUE) {
             byName.values().stream()
                     .filter(queue -> queue.indexedBytes >= minBytes)
-                    .forEach(queue -> large.put(queue.name(), queue.indexedBytes));
+                    .forEach(queue -> {
+                        large.put(queue.name(), queue.indexedBytes);
+                        byTenant.put(queue.name(), TenantRules.heapUsage(queue));
+                    });
         }
         sends.keys.forEachHeapUsage((name, bytes) -> {
             ofQueues[0] += bytes;
@@ -182,7 +186,7 @@ final class Queues {
                 + sends.recent.heapBytes()
                 + settled.heapBytes()
                 + recentTakes.heapBytes();
-        return new HeapUsage(ofQueues[0], shared, large);
+        return new HeapUsage(ofQueues[0], shared, large, byTenant);
     }
 
     /** Extends all leases. */

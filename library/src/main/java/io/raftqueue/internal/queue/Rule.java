@@ -78,7 +78,9 @@ enum Rule {
      * A redrive appends a dead letter if it has appended earlier ones of its group, and leaves those that die after its
      * start.
      */
-    REDRIVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_9);
+    REDRIVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_9),
+    /** A reserved header assigns a message to one of the queue's {@link Tenants}. */
+    TENANTS(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

@@ -9,9 +9,12 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.SendingCommand.SendMode;
 import io.raftqueue.internal.command.SendingCommand.TargetedSend;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.queue.AtomicSend.Keys;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +36,20 @@ final class SendRules {
     /** Sends messages without options atomically. */
     Result sendAll(QueueData queue, List<MessageBody> messages, BatchContext batch) {
         long bytes = 0;
+        Map<String, Long> tenants = queue.setting(Setting.TENANT_MAX_MESSAGES) > 0 ? new TreeMap<>() : null;
+        boolean tenantFull = false;
         for (int i = 0; i < messages.size(); i++) {
             MessageBody message = messages.get(i);
             if (queue.settings().isTooLarge(message)) {
                 return new Result.Refused(Refusal.TOO_LARGE, messages.size() > 1 ? i : -1);
             }
             bytes += message.size();
+            if (tenants != null) {
+                String tenant = TenantRules.nameOf(message, queues.rules());
+                tenantFull |= !TenantRules.hasCapacityFor(queue, tenant, tenants.merge(tenant, 1L, Long::sum));
+            }
         }
-        if (!queue.hasCapacityFor(messages.size(), bytes)) {
+        if (tenantFull || !queue.hasCapacityFor(messages.size(), bytes)) {
             queue.countRefused(messages.size());
             return new Result.Refused(Refusal.QUEUE_FULL);
         }
@@ -94,7 +103,7 @@ final class SendRules {
             boolean positioned = queues.rules().has(Rule.REPORTS_REFUSED_POSITION)
                     && command.bodies() > 1
                     && refused.reason() != Refusal.QUEUE_FULL;
-            return positioned ? refused : new Result.Refused(refused.reason());
+            return positioned || refused.tenant() != null ? refused : new Result.Refused(refused.reason());
         }
         List<SendOutcome> outcomes = send.store();
         if (mode == null) {
@@ -172,7 +181,8 @@ final class SendRules {
         AtomicSend send = atomicSend(command.sends(), Keys.IGNORED, batch);
         Result.Refused refused = send.checkWithAck(queue, acked);
         if (refused != null) {
-            return refused.reason() == Refusal.TOO_LARGE ? refused : new Result.Refused(refused.reason());
+            boolean positioned = refused.reason() == Refusal.TOO_LARGE || refused.tenant() != null;
+            return positioned ? refused : new Result.Refused(refused.reason());
         }
         List<Long> ids = ids(send.store());
         queues.settled.recordAckWithSends(

@@ -6,7 +6,7 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 
 /**
- * Enforces a queue's rate limit by the replicated clock. Each delivery takes a token. The bucket holds one token, plus
+ * Enforces a rate limit by the replicated clock. Each delivery takes a token. The bucket holds one token, plus
  * those that accrue in {@link #BURST_MILLIS}.
  *
  * <p>Credit is counted in fractions of a token, so that no rate is rounded: a millisecond adds
@@ -25,10 +25,16 @@ final class TokenBucket {
      * @param tokens 0 or 1
      */
     TokenBucket(ReplicatedQueueStats.Settings settings, int tokens, long time) {
-        this.messages = settings.get(Setting.RATE_MESSAGES);
-        this.period = settings.get(Setting.RATE_PERIOD);
+        this(settings.get(Setting.RATE_MESSAGES), settings.get(Setting.RATE_PERIOD), 0, time);
         this.credit = tokens * period;
-        this.refilledAt = time;
+    }
+
+    /** @param credit more than the capacity gives a full bucket */
+    TokenBucket(long messages, long period, long credit, long refilledAt) {
+        this.messages = messages;
+        this.period = period;
+        this.credit = Math.min(credit, capacity());
+        this.refilledAt = refilledAt;
     }
 
     /** Returns a bucket with another rate that holds what this one has accrued, up to one token. */
@@ -65,6 +71,15 @@ final class TokenBucket {
     /** Returns when an empty bucket has a token again, or {@link Long#MAX_VALUE} if it has one. */
     long nextDue() {
         return credit >= period ? Long.MAX_VALUE : refilledAt + (period - credit + messages - 1) / messages;
+    }
+
+    long credit() {
+        return credit;
+    }
+
+    /** Returns when the bucket is full, unless a token is taken before. */
+    long fullAt() {
+        return refilledAt + (capacity() - credit + messages - 1) / messages;
     }
 
     void write(WireWriter out) {

@@ -56,6 +56,9 @@ final class TrackedMessage {
      */
     long group;
 
+    /** The number of the message's tenant among the queue's {@link Tenants}. */
+    long tenant = Tenants.NONE;
+
     /** The delivery count since the message was sent or requeued. */
     int deliveries;
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
 import java.util.ArrayList;
@@ -12,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link TrackedMessage}s of one queue, found by id, state, due time, priority, group and name. It returns copies: a
- * change takes effect with {@link #update} or {@link #setState}.
+ * The {@link TrackedMessage}s of one queue, found by id, state, due time, priority, group, name and tenant. It returns
+ * copies: a change takes effect with {@link #update} or {@link #setState}.
  */
 final class TrackedMessages {
     private static final int STATE_COUNT = StoredState.values().length;
@@ -44,6 +45,9 @@ final class TrackedMessages {
     /** The reads of the tables that purges have replaced. */
     private long earlierReads;
 
+    /** Null until the queue has a tenant, or a limit on their deliveries. */
+    private @Nullable Tenants tenants;
+
     private final int[] counts = new int[STATE_COUNT];
     private int available;
     private int prioritized;
@@ -62,6 +66,32 @@ final class TrackedMessages {
 
     NameIndex names() {
         return names;
+    }
+
+    @Nullable
+    Tenants tenants() {
+        return tenants;
+    }
+
+    Tenants useTenants() {
+        if (tenants == null) {
+            tenants = new Tenants();
+        }
+        return tenants;
+    }
+
+    /** Returns the tenants if they decide what is delivered next, or null. */
+    @Nullable
+    Tenants competingTenants() {
+        return tenants != null && tenants.affectsDelivery() ? tenants : null;
+    }
+
+    /** Returns the {@link TrackedMessage#tenant} for a message that is about to be stored. */
+    long tenantOf(MessageBody message, Rules rules) {
+        String name = TenantRules.nameOf(message, rules);
+        return name.equals(TenantRules.NO_NAME)
+                ? Tenants.NONE
+                : useTenants().names.findOrAdd(name);
     }
 
     HeldDeadLetters held() {
@@ -122,7 +152,7 @@ final class TrackedMessages {
      */
     long heapBytes() {
         long bytes = live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
-        bytes += runs.heapBytes();
+        bytes += runs.heapBytes() + (tenants == null ? 0 : tenants.heapBytes());
         return Math.max(bytes, (bytes + (long) FAILURE_BYTES * live.undelivered()) * 3 / 4);
     }
 
@@ -183,23 +213,52 @@ final class TrackedMessages {
         return count(StoredState.READY) == 0 ? null : live.first(MessageTable.tag(StoredState.READY), 0);
     }
 
-    /** Returns the next message to deliver, or null. */
-    @Nullable
-    TrackedMessage firstReady() {
-        return available == 0 ? null : live.first(MessageTable.availableTag(live.highestPriority()), 0);
+    boolean hasAvailable() {
+        return available > 0;
     }
 
     /**
-     * Returns the run of available messages with consecutive ids and bodies, and equal priorities and histories.
+     * Returns whose message is delivered next, or null if none is available within the limits of its tenant.
+     *
+     * @param hasRange whether the queue has untracked messages too
+     */
+    Tenants.@Nullable Turn nextTurn(boolean hasRange) {
+        int priorityOfNone = Math.max(available == 0 ? -1 : live.highestPriorityWithoutTenant(), hasRange ? 0 : -1);
+        if (tenants != null) {
+            return tenants.next(priorityOfNone, count(StoredState.LEASED));
+        }
+        return priorityOfNone < 0 ? null : new Tenants.Turn(Tenants.NONE, priorityOfNone, false);
+    }
+
+    /** Returns the first available message of this turn, or null if there are only untracked ones. */
+    @Nullable
+    TrackedMessage firstReady(Tenants.Turn turn) {
+        if (turn.tenant() != Tenants.NONE) {
+            return live.find(useTenants().first(turn.tenant(), Tenants.availableList(turn.priority()), 0));
+        }
+        return available == 0 ? null : live.first(MessageTable.availableWithoutTenantTag(turn.priority()), 0);
+    }
+
+    /** Returns how many more messages the limits of this tenant allow now. */
+    int allowance(long tenant, long time) {
+        return tenants == null ? Integer.MAX_VALUE : tenants.allowance(tenant, count(StoredState.LEASED), time);
+    }
+
+    /**
+     * Returns the run of available messages with consecutive ids and bodies, and equal tenants, priorities and histories.
      *
      * @param head the result of {@link #firstReady}
      */
     List<TrackedMessage> readyRun(TrackedMessage head, int max, long maxBytes, long time) {
+        if (max == 1) {
+            return head.hasExpired(time) ? List.of() : List.of(head);
+        }
         var run = new ArrayList<TrackedMessage>();
         long[] bytes = {0};
         live.visit(head.id, next -> {
             boolean consecutive = next.id == head.id + run.size()
                     && next.available
+                    && next.tenant == head.tenant
                     && next.priority == head.priority
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
@@ -213,9 +272,9 @@ final class TrackedMessages {
         return run;
     }
 
-    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
+    /** Returns when the next lease, delay or TTL expires or a tenant's bucket changes, or {@link Long#MAX_VALUE}. */
     long nextDue() {
-        return live.nextDue();
+        return tenants == null ? live.nextDue() : Math.min(live.nextDue(), tenants.nextDue());
     }
 
     /** Returns a message that is due by {@code time}, or null. */
@@ -267,6 +326,9 @@ final class TrackedMessages {
         available = 0;
         prioritized = 0;
         readyOfUnboundedSize = 0;
+        if (tenants != null) {
+            tenants.purge();
+        }
         for (TrackedMessage message : leased) {
             removed.remove(message);
             message.purged = true;
@@ -306,6 +368,7 @@ final class TrackedMessages {
             after.available = unblocked && after.state == StoredState.READY;
             count(after, 1);
         }
+        updateTenants(id, before, after);
         store(live, wasLive, isLive);
         TrackedMessage wasDead = wasLive == null ? before : null;
         TrackedMessage isDead = isLive == null ? after : null;
@@ -319,6 +382,18 @@ final class TrackedMessages {
             held = null;
         } else if (held != null && (wasDead != null || isDead != null)) {
             held.onChanged(id);
+        }
+    }
+
+    /** An edit can change the tenant of a message. */
+    private void updateTenants(long id, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        long from = before == null ? Tenants.NONE : before.tenant;
+        long to = after == null ? Tenants.NONE : after.tenant;
+        if (to != Tenants.NONE) {
+            useTenants().update(to, id, from == to ? before : null, after);
+        }
+        if (from != Tenants.NONE && from != to) {
+            useTenants().update(from, id, before, null);
         }
     }
 
@@ -349,6 +424,9 @@ final class TrackedMessages {
             message.available = isHead;
             live.put(message, message); // nothing else has changed
             available += isHead ? 1 : -1;
+            if (message.tenant != Tenants.NONE) {
+                useTenants().onAvailabilityChanged(message);
+            }
         }
     }
 

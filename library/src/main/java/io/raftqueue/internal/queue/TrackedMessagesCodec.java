@@ -47,6 +47,7 @@ final class TrackedMessagesCodec {
     private static final int IN_RUN = 1 << 20;
 
     // From level 9 on.
+    private static final int TENANT = 1 << 21;
     private static final int SIZES = 1 << 22;
 
     private TrackedMessagesCodec() {}
@@ -104,7 +105,8 @@ final class TrackedMessagesCodec {
                     | (message.firstDeliveredAtMillis > 0 ? FIRST_DELIVERY : 0)
                     | (message.released ? RELEASED : 0)
                     | (message.expirations > 0 ? EXPIRATIONS : 0)
-                    | (message.runEnd > 0 ? IN_RUN : 0));
+                    | (message.runEnd > 0 ? IN_RUN : 0)
+                    | (message.tenant != Tenants.NONE ? TENANT : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
             }
@@ -143,6 +145,9 @@ final class TrackedMessagesCodec {
             }
             if (message.runEnd > 0) {
                 out.putVarint(message.runEnd - message.id);
+            }
+            if (message.tenant != Tenants.NONE) {
+                out.putVarint(message.tenant);
             }
             previous = message;
         }
@@ -243,8 +248,7 @@ final class TrackedMessagesCodec {
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
-        int lastFlag = level >= CommandCodec.LEVEL_8 ? IN_RUN : level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
-        lastFlag = level >= CommandCodec.LEVEL_9 ? SIZES : lastFlag;
+        int lastFlag = lastFlag(level);
         List<String> consumers = level7 ? readConsumers(in) : List.of();
         var usedConsumers = new TreeSet<String>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
@@ -316,6 +320,9 @@ final class TrackedMessagesCodec {
             if ((flags & IN_RUN) != 0) {
                 message.runEnd = id + in.getVarint(0, endId - 1 - id, "distance to the end of a run");
             }
+            if ((flags & TENANT) != 0) {
+                message.tenant = in.getVarint(1, TenantNames.MAX_NUMBER, "tenant");
+            }
             messages.add(message);
             previousId = id;
         }
@@ -326,6 +333,13 @@ final class TrackedMessagesCodec {
             throw in.malformed("a consumer without a lease");
         }
         return messages;
+    }
+
+    private static int lastFlag(int level) {
+        if (level >= CommandCodec.LEVEL_8) {
+            return level >= CommandCodec.LEVEL_9 ? SIZES : IN_RUN;
+        }
+        return level >= CommandCodec.LEVEL_7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
     }
 
     private static List<UUID> readHolders(WireReader in) {

@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;
@@ -121,6 +122,19 @@ public sealed interface ClientRequest {
         @Override
         public void write(WireWriter out, int version) {
             out.putByte(13).putString(queue);
+        }
+    }
+
+    /** Like {@link GetRedrives}, for the largest tenants of a queue. Needs format level 9. */
+    record GetTenants(String queue, int limit) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(14).putString(queue).putVarint(limit);
         }
     }
 
@@ -415,6 +429,7 @@ public sealed interface ClientRequest {
             case 11 -> AwaitLease.readAsBatch(in);
             case 12 -> Resolve.read(in);
             case 13 -> new GetRedrives(queue(in));
+            case 14 -> new GetTenants(queue(in), (int) in.getVarint(0, TenantStats.MAX_LISTED, "limit"));
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

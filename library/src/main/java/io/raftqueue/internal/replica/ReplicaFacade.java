@@ -13,6 +13,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.EncodedState;
@@ -164,6 +165,13 @@ public final class ReplicaFacade {
 
     public Messages select(String queue, Selection selection) {
         return describe(queue, core.state().select(queue, selection));
+    }
+
+    public List<TenantStats> tenants(String queue, int limit) {
+        return core.state().tenants(queue, limit).stream()
+                .map(tenant ->
+                        core.heap.refusesSends(queue, tenant.name()) ? tenant.at(TenantStats.AT_HEAP_LIMIT) : tenant)
+                .toList();
     }
 
     private Messages describe(String queue, List<StoredMessage> messages) {

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue setting as users see it. Its row in {@link #ALL} is all that the Java API, HTTP, the OpenAPI document, the web
@@ -96,15 +97,11 @@ public record QueueSetting(
                             "How long idempotency keys are remembered.")
                     .importLast(),
             of("paused", Setting.PAUSED, Kind.FLAG, "Stops deliveries. Sends still work."),
-            new QueueSetting(
+            ofRate(
                     "rateLimit",
-                    Kind.TEXT,
-                    "Deliveries over all workers, such as 10/s or 100/m. Empty means no limit.",
-                    List.of(Setting.RATE_MESSAGES, Setting.RATE_PERIOD),
-                    false,
-                    settings -> Objects.toString(SettingValues.rateLimit(settings), ""),
-                    (settings, text) -> SettingValues.withRateLimit(
-                            settings, text.isEmpty() || text.equals("0") ? null : RateLimit.parse(text))),
+                    Setting.RATE_MESSAGES,
+                    Setting.RATE_PERIOD,
+                    "Deliveries over all workers, such as 10/s or 100/m. Empty means no limit."),
             of(
                     "maxLeased",
                     Setting.MAX_LEASED,
@@ -121,7 +118,28 @@ public record QueueSetting(
                     "pipelinedReceives",
                     Setting.PIPELINED_RECEIVES,
                     Kind.FLAG,
-                    "An SQS receive may return several messages of a group."));
+                    "An SQS receive may return several messages of a group."),
+            of(
+                    "tenantMaxLeased",
+                    Setting.TENANT_MAX_LEASED,
+                    Kind.COUNT,
+                    "Messages of each tenant leased at once, over all workers. 0 means no limit."),
+            ofRate(
+                    "tenantRateLimit",
+                    Setting.TENANT_RATE_MESSAGES,
+                    Setting.TENANT_RATE_PERIOD,
+                    "Deliveries for each tenant over all workers, such as 10/s. Empty means no limit."),
+            of(
+                            "tenantMaxMessages",
+                            Setting.TENANT_MAX_MESSAGES,
+                            Kind.COUNT,
+                            "A tenant's sends are rejected at this many of its messages. 0 means no limit.")
+                    .importLast(),
+            of(
+                    "fairReceives",
+                    Setting.FAIR_RECEIVES,
+                    Kind.FLAG,
+                    "An SQS send to a standard queue takes MessageGroupId as its tenant."));
 
     private static final int MAX_QUOTE_LENGTH = 60;
 
@@ -163,6 +181,25 @@ public record QueueSetting(
                 false,
                 settings -> format(kind, settings.get(stored)),
                 (settings, text) -> settings.with(Map.of(stored, parse(name, stored, kind, text))));
+    }
+
+    private static QueueSetting ofRate(String name, Setting messages, Setting period, String help) {
+        return new QueueSetting(
+                name,
+                Kind.TEXT,
+                help,
+                List.of(messages, period),
+                false,
+                settings -> Objects.toString(SettingValues.rate(settings, messages, period), ""),
+                (settings, text) -> SettingValues.withRate(settings, messages, period, parseRate(name, text)));
+    }
+
+    private static @Nullable RateLimit parseRate(String name, String text) {
+        try {
+            return text.isEmpty() || text.equals("0") ? null : RateLimit.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(String.valueOf(e.getMessage()).replaceFirst("rateLimit", name), e);
+        }
     }
 
     private QueueSetting importLast() {

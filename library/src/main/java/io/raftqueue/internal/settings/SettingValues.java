@@ -33,7 +33,7 @@ public final class SettingValues {
                 settings.get(Setting.KEEP_EXPIRED) == 1,
                 Duration.ofMillis(settings.get(Setting.DEDUPLICATION_WINDOW)),
                 settings.get(Setting.PAUSED) == 1,
-                rateLimit(settings),
+                rate(settings, Setting.RATE_MESSAGES, Setting.RATE_PERIOD),
                 (int) settings.get(Setting.MAX_LEASED),
                 settings.deadLetterQueue(),
                 (int) settings.get(Setting.MAX_MESSAGE_BYTES));
@@ -55,20 +55,21 @@ public final class SettingValues {
         values.put(Setting.PAUSED, settings.paused() ? 1L : 0);
         values.put(Setting.MAX_LEASED, (long) settings.maxLeased());
         values.put(Setting.MAX_MESSAGE_BYTES, (long) settings.maxMessageBytes());
-        return withRateLimit(base.with(values), settings.rateLimit()).withDeadLetterQueue(settings.deadLetterQueue());
+        return withRate(base.with(values), Setting.RATE_MESSAGES, Setting.RATE_PERIOD, settings.rateLimit())
+                .withDeadLetterQueue(settings.deadLetterQueue());
     }
 
-    static @Nullable RateLimit rateLimit(Settings settings) {
-        int messages = (int) settings.get(Setting.RATE_MESSAGES);
-        return messages == 0 ? null : new RateLimit(messages, Duration.ofMillis(settings.get(Setting.RATE_PERIOD)));
+    static @Nullable RateLimit rate(Settings settings, Setting messages, Setting period) {
+        int count = (int) settings.get(messages);
+        return count == 0 ? null : new RateLimit(count, Duration.ofMillis(settings.get(period)));
     }
 
-    static Settings withRateLimit(Settings settings, @Nullable RateLimit rate) {
+    static Settings withRate(Settings settings, Setting messages, Setting period, @Nullable RateLimit rate) {
         return settings.with(Map.of(
-                Setting.RATE_MESSAGES,
+                messages,
                 rate == null ? 0L : rate.messages(),
-                Setting.RATE_PERIOD,
-                rate == null ? Setting.RATE_PERIOD.initial() : millis(rate.period())));
+                period,
+                rate == null ? period.initial() : millis(rate.period())));
     }
 
     /** Returns the value of every setting by name, in display order. */

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.text;
 
+import org.jspecify.annotations.Nullable;
+
 /** The rule for the name by which a waiting message is replaced, cancelled or found. */
 public final class MessageName {
     public static final int MAX_LENGTH = 128;
@@ -11,17 +13,24 @@ public final class MessageName {
 
     /** Returns the name, or throws IllegalArgumentException if it is invalid. */
     public static String checked(String name) {
+        String violation = violation(name);
+        if (violation != null) {
+            throw new IllegalArgumentException("the name of a message must " + violation);
+        }
+        return name;
+    }
+
+    /** Returns what the name must have or be, or null if it is valid. */
+    static @Nullable String violation(String name) {
         if (name.isEmpty() || name.length() > MAX_LENGTH) {
-            throw new IllegalArgumentException(
-                    "the name of a message must have 1 to " + MAX_LENGTH + " characters, not " + name.length());
+            return "have 1 to " + MAX_LENGTH + " characters, not " + name.length();
         }
         for (int i = 0; i < name.length(); i = name.offsetByCodePoints(i, 1)) {
             int c = name.codePointAt(i);
             if (Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE) {
-                throw new IllegalArgumentException(
-                        "the name of a message must be Unicode text without control characters such as a line break");
+                return "be Unicode text without control characters such as a line break";
             }
         }
-        return name;
+        return null;
     }
 }

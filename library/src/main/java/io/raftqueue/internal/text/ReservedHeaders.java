@@ -23,8 +23,11 @@ public final class ReservedHeaders {
     /** The name with which the message was sent. */
     public static final String NAME = ":name";
 
-    /** The headers that store a send option, which has the same name without the colon. A new one goes last. */
-    public static final List<String> OPTIONS = List.of(GROUP, PRIORITY, NAME);
+    /** The tenant. It has no colon, so that a released client can copy the headers of such a message. */
+    public static final String TENANT = "raftqueue.tenant";
+
+    /** The headers that store a send option: see {@link #optionIn}. A new one goes last. */
+    public static final List<String> OPTIONS = List.of(GROUP, PRIORITY, NAME, TENANT);
 
     /** Where a message in a dead-letter queue came from. */
     public static final String ORIGIN = ":origin";
@@ -35,8 +38,8 @@ public final class ReservedHeaders {
     /** The types of the SQS attributes that are not plain strings, as a form: {@code count=Number&logo=Binary.png}. */
     public static final String TYPES = ":types";
 
-    /** The SQS {@code MessageGroupId} in a standard queue, where it must not hold other messages back. */
-    public static final String TENANT = ":tenant";
+    /** The SQS {@code MessageGroupId} in a standard queue, where it must not hold other messages back. It has no effect. */
+    public static final String SQS_GROUP = ":tenant";
 
     /** The SQS {@code MessageDeduplicationId}, if the idempotency key is a hash of it and the group. */
     public static final String DEDUPLICATION_ID = ":dedup";
@@ -57,12 +60,17 @@ public final class ReservedHeaders {
     public static final String TTL_FROM_QUEUE = ":ttlFromQueue";
 
     /** These only describe a message, so a copy keeps them. */
-    private static final Set<String> DESCRIPTIVE = Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE);
+    private static final Set<String> DESCRIPTIVE = Set.of(ORIGIN, ERROR, TYPES, SQS_GROUP, DEDUPLICATION_ID, TRACE);
 
     private ReservedHeaders() {}
 
     public static boolean isReserved(String header) {
         return header.startsWith(":");
+    }
+
+    /** Returns the name of the send option that one of {@link #OPTIONS} stores. */
+    public static String optionIn(String header) {
+        return header.substring(Math.max(header.lastIndexOf(':'), header.lastIndexOf('.')) + 1);
     }
 
     /**
@@ -91,6 +99,12 @@ public final class ReservedHeaders {
     /** Returns the priority in a value of {@link #PRIORITY}; 0 if it is missing or malformed. */
     public static int priority(@Nullable String digit) {
         return digit == null || digit.length() != 1 ? 0 : Math.max(0, "0123456789".indexOf(digit.charAt(0)));
+    }
+
+    /** Returns the tenant in these headers; null if it is missing or malformed. */
+    public static @Nullable String tenant(Map<String, String> headers) {
+        String name = headers.get(TENANT);
+        return name != null && TenantName.isValid(name) ? name : null;
     }
 
     /**

@@ -179,7 +179,8 @@ public class GoldenCommandsTest {
                 "settle-any-delivery",
                 batch(8, new DeliveryCommand.SettleAnyDelivery("orders", 5, List.of(new Delivery(300, 77)), -1)));
         batches.put("ack-leased", batch(8, new DeliveryCommand.AckLeased("orders", 5, List.of(new Delivery(300, 77)))));
-        var imported = new OutgoingMessage(hi(), -1, 9, new Scheduling(0, Scheduling.OnName.UNNAMED, false, true));
+        var imported =
+                new OutgoingMessage(hi(), -1, 9, new Scheduling(0, Scheduling.OnName.UNNAMED, false, true, false));
         batches.put(
                 "send-with-ttl-from-queue",
                 batch(8, new SendingCommand.SendEach("orders", List.of(imported), new SendMode(false, true, null))));

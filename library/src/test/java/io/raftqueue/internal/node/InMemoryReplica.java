@@ -22,6 +22,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.Outcome;
@@ -378,6 +379,11 @@ public class InMemoryReplica implements Replica {
     @Override
     public CompletableFuture<Messages> select(String queue, Selection selection) {
         return list(queue, () -> state.select(queue, selection));
+    }
+
+    @Override
+    public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
+        return readBarrier(deadlineNanos).thenApplyAsync(upToDate -> state.tenants(queue, limit), engine);
     }
 
     private CompletableFuture<Messages> list(String queue, Supplier<List<StoredMessage>> lookup) {

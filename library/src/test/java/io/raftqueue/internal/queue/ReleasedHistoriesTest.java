@@ -388,7 +388,7 @@ class ReleasedHistoriesTest {
                         message(keyed ? "traced" + random.nextInt(size) : null).withHeaders(headers),
                         -1,
                         ttlFromQueue ? 9_000 : -1,
-                        new Scheduling(0, Scheduling.OnName.UNNAMED, false, ttlFromQueue)));
+                        new Scheduling(0, Scheduling.OnName.UNNAMED, false, ttlFromQueue, false)));
             }
             return new SendingCommand.SendEach(queue, all, new SendingCommand.SendMode(false, false, null));
         }

@@ -486,7 +486,9 @@ class StateModelTest {
                             (int) ready.stream()
                                     .filter(message -> message.priority > 0)
                                     .count(),
-                            tokens),
+                            tokens,
+                            0,
+                            false),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress());

@@ -12,6 +12,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
@@ -25,6 +26,7 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
@@ -110,6 +112,9 @@ final class StateScript implements Changes {
                 yield "ok";
             }
             case "figures" -> figures(arguments.get(0));
+            case "tenants" ->
+                orNone(state.tenants(arguments.get(0), Integer.parseInt(arguments.get(1))).stream()
+                        .map(StateScript::tenant));
             case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
             case "details" -> details(arguments.get(0));
@@ -135,6 +140,15 @@ final class StateScript implements Changes {
             case "changes" -> orNone(changes.stream());
             default -> propose(List.of(line));
         };
+    }
+
+    private static String tenant(TenantStats tenant) {
+        return "%s %d/%d/%d/%d"
+                        .formatted(tenant.name(), tenant.ready(), tenant.leased(), tenant.delayed(), tenant.dead())
+                + (tenant.ready() > 0 ? " since " + tenant.oldestSentAtMillis() / 1_000 : "")
+                + (tenant.isAt(TenantStats.AT_MAX_LEASED) ? " at max leased" : "")
+                + (tenant.isAt(TenantStats.AT_RATE_LIMIT) ? " at rate limit" : "")
+                + (tenant.isAt(TenantStats.AT_MAX_MESSAGES) ? " full" : "");
     }
 
     private String propose(List<String> commands) {
@@ -204,6 +218,8 @@ final class StateScript implements Changes {
                         Long.parseLong(words[2].substring(1)),
                         Arrays.stream(words).skip(3).map(this::returned).toList());
             case "purge" -> new Command.Purge(queue);
+            case "purgetenant" ->
+                new PurgeTenant(queue, words[2], Long.parseLong(words[3]), Integer.parseInt(words[4]));
             case "configure" -> new Command.Configure(queue, limit(words[2]), limit(words[3]));
             case "delete" -> new Command.DeleteQueue(queue);
             case "set" -> new Command.Configure(queue, settings(words));
@@ -413,9 +429,10 @@ final class StateScript implements Changes {
                 + " to " + found.target();
     }
 
-    /** Parses TEXT, optionally followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, and @NAME or ?NAME. */
+    /** Parses TEXT, optionally preceded by TENANT% and followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, and @NAME or ?NAME. */
     private SendingCommand.OutgoingMessage sending(String word) {
-        Matcher parts = SENDING.matcher(word);
+        String tenant = word.contains("%") ? word.substring(0, word.indexOf('%')) : null;
+        Matcher parts = SENDING.matcher(word.substring(word.indexOf('%') + 1));
         if (!parts.matches()) {
             throw new IllegalArgumentException("no such message: " + word);
         }
@@ -423,6 +440,7 @@ final class StateScript implements Changes {
         Map<String, String> headers = new TreeMap<>();
         Map.of(ReservedHeaders.GROUP, 2, ReservedHeaders.PRIORITY, 6, ReservedHeaders.NAME, 8)
                 .forEach((header, group) -> headers.compute(header, (name, none) -> parts.group(group)));
+        headers.compute(ReservedHeaders.TENANT, (name, none) -> tenant);
         Scheduling.OnName onName = parts.group(7) == null
                 ? Scheduling.OnName.UNNAMED
                 : parts.group(7).equals("@") ? Scheduling.OnName.REPLACE : Scheduling.OnName.KEEP;
@@ -430,7 +448,12 @@ final class StateScript implements Changes {
                 new MessageBody(plain.payload(), plain.contentType(), headers, plain.sentAtMillis(), parts.group(3)),
                 parts.group(5) == null ? -1 : 1_000 * Long.parseLong(parts.group(5)),
                 parts.group(4) == null ? -1 : 1_000 * Long.parseLong(parts.group(4)),
-                new Scheduling(parts.group(6) == null ? 0 : Integer.parseInt(parts.group(6)), onName, false));
+                new Scheduling(
+                        parts.group(6) == null ? 0 : Integer.parseInt(parts.group(6)),
+                        onName,
+                        false,
+                        false,
+                        tenant != null));
     }
 
     /** Parses NAME=VALUE pairs. */
@@ -534,7 +557,8 @@ final class StateScript implements Changes {
         } else if (result instanceof Result.Deleted deleted) {
             return deleted.existed() ? "deleted" : "nothing to delete";
         } else if (result instanceof Result.Refused refused) {
-            return "refused " + refused.reason() + (refused.at() < 0 ? "" : " of message " + (refused.at() + 1));
+            return "refused " + refused.reason() + (refused.at() < 0 ? "" : " of message " + (refused.at() + 1))
+                    + (refused.tenant() == null ? "" : " for tenant " + refused.tenant());
         }
         throw new IllegalStateException("unexpected " + result);
     }

@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.runtime.Replica;
@@ -179,6 +180,13 @@ public final class NodeReplicas implements AutoCloseable {
         @Override
         public CompletableFuture<Messages> select(String queue, Selection selection) {
             return list(queue, state -> state.select(queue, selection));
+        }
+
+        @Override
+        public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
+            return readBarrier(deadlineNanos)
+                    .thenCompose(upToDate ->
+                            call(caller -> caller.complete(member.core.state().tenants(queue, limit))));
         }
 
         private CompletableFuture<Messages> list(String queue, Function<QueueState, List<StoredMessage>> lookup) {

@@ -36,7 +36,8 @@ public record SendOption<V>(
             new SendOption<>("name", OptionSyntax.TEXT, SendOptions::name, SendOptions::name),
             new SendOption<>("priority", OptionSyntax.DIGIT, SendOptions::priority, SendOptions::priority),
             new SendOption<>("at", OptionSyntax.TIMESTAMP, SendOptions::at, SendOptions::at),
-            new SendOption<>("keepExisting", OptionSyntax.FLAG, SendOptions::keepExisting, SendOptions::keepExisting));
+            new SendOption<>("keepExisting", OptionSyntax.FLAG, SendOptions::keepExisting, SendOptions::keepExisting),
+            new SendOption<>("tenant", OptionSyntax.TEXT, SendOptions::tenant, SendOptions::tenant));
 
     /** The options that are query parameters of a single send. */
     public static final List<SendOption<?>> PARAMETERS =
@@ -52,7 +53,7 @@ public record SendOption<V>(
 
     /** Returns the option that one of {@link ReservedHeaders#OPTIONS} stores. */
     public static SendOption<?> storedIn(String header) {
-        SendOption<?> option = named(header.substring(1));
+        SendOption<?> option = named(ReservedHeaders.optionIn(header));
         if (option == null) {
             throw new IllegalStateException("the header " + header + " has no row in SendOption.ALL");
         }

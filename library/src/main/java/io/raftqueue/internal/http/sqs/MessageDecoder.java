@@ -120,7 +120,7 @@ final class MessageDecoder {
                 system,
                 "ApproximateFirstReceiveTimestamp",
                 Math.max(message.firstDeliveredAtMillis(), body.sentAtMillis()));
-        add(system, "MessageGroupId", headers.getOrDefault(ReservedHeaders.TENANT, body.group()));
+        add(system, "MessageGroupId", headers.getOrDefault(ReservedHeaders.SQS_GROUP, body.group()));
         add(
                 system,
                 MessageEncoder.TRACE_HEADER,

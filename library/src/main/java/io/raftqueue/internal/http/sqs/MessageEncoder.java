@@ -172,7 +172,7 @@ final class MessageEncoder {
             if (id != null) {
                 throw invalid("MessageDeduplicationId is for FIFO queues only");
             } else if (group != null) {
-                headers.put(ReservedHeaders.TENANT, group);
+                headers.put(ReservedHeaders.SQS_GROUP, group);
             }
             return null;
         }

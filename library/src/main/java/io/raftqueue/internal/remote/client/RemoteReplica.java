@@ -18,6 +18,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -254,9 +255,10 @@ public final class RemoteReplica implements ClientBackend {
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
         // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
-        if (oldServer && command.withoutOptionalParts().level() > CommandCodec.LEVEL_6) {
+        int readable = oldServer ? CommandCodec.LEVEL_6 : Math.max(CommandCodec.LEVEL_8, level);
+        if (levelKnown && command.withoutOptionalParts().level() > readable) {
             refresh(command.queue()); // finds out whether it has been upgraded
-            return CompletableFuture.failedFuture(RequestSender.needsUpgrade(describeState()));
+            return CompletableFuture.failedFuture(RequestSender.needsUpgrade(command, describeState()));
         }
         var call = new CommandCall(
                 command,
@@ -442,6 +444,21 @@ public final class RemoteReplica implements ClientBackend {
                     var found = (Result.Redrives) reply.response().results().get(0);
                     return Objects.requireNonNull(found).redrives();
                 });
+    }
+
+    /** The barrier reveals the format level. An older server has no tenants, and could not decode the request. */
+    @Override
+    public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
+        return readBarrier(queue, deadlineNanos).thenCompose(upToDate -> {
+            if (level < CommandCodec.LEVEL_9) {
+                return CompletableFuture.completedFuture(List.of());
+            }
+            return sendReadOnly(new ClientRequest.GetTenants(queue, limit), deadlineNanos - clock.nanoTime())
+                    .thenApply(reply -> {
+                        var found = (Result.Tenants) reply.response().results().get(0);
+                        return Objects.requireNonNull(found).tenants();
+                    });
+        });
     }
 
     private CompletableFuture<Messages> list(String queue, ClientRequest request) {

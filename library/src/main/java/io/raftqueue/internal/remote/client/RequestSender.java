@@ -8,6 +8,7 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -267,7 +268,7 @@ final class RequestSender {
         lock.unlock();
         try {
             if (!call.discardIfDone()) {
-                call.reject(needsUpgrade("a client of " + servers));
+                call.reject(needsUpgrade(call.command, "a client of " + servers));
             }
         } finally {
             lock.lock();
@@ -275,10 +276,10 @@ final class RequestSender {
         return true;
     }
 
-    static NoLeaderException needsUpgrade(String state) {
-        return new NoLeaderException(
-                "not applied: not every member of the cluster is known to run a release that can do this;"
-                        + " upgrade them, or retry when they are up (" + state + ")");
+    static NoLeaderException needsUpgrade(Command command, String state) {
+        return new NoLeaderException("not applied: not every member of the cluster is known to run a release that "
+                + CommandCodec.capability(command.level()) + "; upgrade them, or retry when they are up (" + state
+                + ")");
     }
 
     /**

@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
@@ -147,7 +148,12 @@ public final class ClientService implements ClientEndpoint {
             return read(read, permissions);
         } else if (request instanceof ClientRequest.GetRedrives get) {
             CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
-            return backend.redrives(get.queue(), deadline(backend)).thenApply(responses::redrives);
+            return backend.redrives(get.queue(), deadline(backend))
+                    .thenApply(found -> responses.only(new Result.Redrives(found)));
+        } else if (request instanceof ClientRequest.GetTenants get) {
+            CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
+            return backend.tenants(get.queue(), get.limit(), deadline(backend))
+                    .thenApply(found -> responses.only(new Result.Tenants(found)));
         }
         return getAllStats(permissions);
     }

@@ -4,7 +4,6 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -85,9 +84,9 @@ final class Responses {
         return build(receives ? backend.secret() : 0, 0, status, queues, List.of(), failures, List.of(), null);
     }
 
-    ProtocolResponse redrives(List<RedriveProgress> redrives) {
+    ProtocolResponse only(Result result) {
         List<@Nullable Result> results = new ArrayList<>();
-        results.add(new Result.Redrives(redrives));
+        results.add(result);
         return build(0, 0, "", List.of(), results, Map.of(), List.of(), null);
     }
 

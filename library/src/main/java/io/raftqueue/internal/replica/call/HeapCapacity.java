@@ -16,23 +16,28 @@ import io.raftqueue.internal.queue.QueueState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
- * have a priority, a name or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose
+ * have a priority, a name, a tenant or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose
  * heap they filled would fail, and again on every restart. So it first rejects sends of such messages, and later leases of
  * untracked ones.
  *
  * <p>Only the queues that are responsible are rejected. Beyond both limits lies a reserve, and a queue may grow into it
  * while it holds at most twice of what remains. So each queue that fills up leaves a third to the others.
+ *
+ * <p>Within a queue, the large tenants are rejected first: each leaves a ninth of what remained to the others.
  *
  * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
  *
@@ -43,9 +48,11 @@ public final class HeapCapacity implements AutoCloseable {
     private static final long MESSAGE_BYTES = 32;
     private static final long GROUP_BYTES = 32;
     private static final long NAME_BYTES = 48;
+    private static final long TENANT_BYTES = 16;
     private static final long KEY_BYTES = 72;
 
     private static final int RESERVE_FACTOR = 2;
+    private static final int TENANT_FACTOR = 8;
 
     /** Records that all queues share can grow without admission. They may take only seven eighths of the reserve. */
     private static final int GUARANTEED_RESERVE_DIVISOR = 8;
@@ -74,7 +81,7 @@ public final class HeapCapacity implements AutoCloseable {
     /** The bytes of completed requests, which may now be part of the state. */
     private long appliedBytes;
 
-    private volatile HeapUsage usage = new HeapUsage(0, 0, Map.of());
+    private volatile HeapUsage usage = new HeapUsage(0, 0, Map.of(), Map.of());
 
     /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
     private volatile boolean heapShort;
@@ -151,10 +158,54 @@ public final class HeapCapacity implements AutoCloseable {
         if (addedBytes == 0 || state.used() + pending <= limit) {
             return false;
         }
-        long remaining = Math.max(
+        return usedBy(queue) + addedBytes > RESERVE_FACTOR * remainingReserve(pending);
+    }
+
+    private long remainingReserve(long pending) {
+        return Math.max(
                 limits.stateWithReserve() - state.used() - pending,
                 (limits.stateWithReserve() - charged(usage.ofQueues()) - pending) / GUARANTEED_RESERVE_DIVISOR);
-        return usedBy(queue) + addedBytes > RESERVE_FACTOR * remaining;
+    }
+
+    /** Whether sends of this tenant are rejected, although the queue may still accept those of others. Thread-safe. */
+    public boolean refusesSends(String queue, String tenant) {
+        return refusesSends(queue)
+                || fullTenants(queue, 0, limits.stateForSends()).contains(tenant);
+    }
+
+    /** Returns the tenants that hold too much in relation to how much their queue may still grow. */
+    private Set<String> fullTenants(String queue, long addedBytes, long limit) {
+        Map<String, Long> tenants = usage.byTenant().getOrDefault(queue, Map.of());
+        if (tenants.isEmpty()) {
+            return Set.of();
+        }
+        long pending = inFlight.used() + addedBytes;
+        long room = Math.max(
+                limit - state.used() - pending,
+                (RESERVE_FACTOR * remainingReserve(pending) - usedBy(queue)) / (RESERVE_FACTOR + 1));
+        return tenants.entrySet().stream()
+                .filter(tenant -> charged(tenant.getValue()) > TENANT_FACTOR * room)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the exception for a send in which a full tenant has a message, or null. */
+    private @Nullable OverloadedException tenantRejection(Command command, String queue, long addedBytes, long limit) {
+        Set<String> full = fullTenants(queue, addedBytes, limit);
+        for (int i = 0; !full.isEmpty() && i < command.bodies(); i++) {
+            String tenant = Objects.requireNonNullElse(command.body(i).tenant(), "");
+            List<SendingCommand.TargetedSend> sends = targetedSends(command);
+            if (full.contains(tenant)
+                    && (sends.isEmpty() || sends.get(i).queue().equals(queue))) {
+                return new OverloadedException("not stored: "
+                        + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
+                        + " used up the share of one tenant in this node's heap: queue " + queue + " takes "
+                        + size(usedBy(queue)) + " of " + size(limits.heap())
+                        + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
+                        + " tenant, set tenantMaxMessages, or give all nodes more heap");
+            }
+        }
+        return null;
     }
 
     /**
@@ -172,7 +223,8 @@ public final class HeapCapacity implements AutoCloseable {
         // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
         boolean drains = leases || command instanceof SendingCommand.AckAndSend;
         String queue = largestTarget(command);
-        if (isFull(queue, addedBytes, drains ? limits.stateForLeases() : limits.stateForSends())) {
+        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
+        if (isFull(queue, addedBytes, limit)) {
             if (!drains) {
                 rejectedSends.put(queue, new RejectedSend(addedBytes, nanoTime.getAsLong()));
             }
@@ -187,14 +239,18 @@ public final class HeapCapacity implements AutoCloseable {
                     + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
                     + " the application's own memory, or give it more heap");
         }
-        return null;
+        return tenantRejection(command, queue, addedBytes, limit);
+    }
+
+    private static List<SendingCommand.TargetedSend> targetedSends(Command command) {
+        return command instanceof SendingCommand.AckAndSend ack
+                ? ack.sends()
+                : command instanceof SendingCommand.SendMany many ? many.sends() : List.of();
     }
 
     /** Returns the largest of the queues that the command adds to. */
     private String largestTarget(Command command) {
-        List<SendingCommand.TargetedSend> sends = command instanceof SendingCommand.AckAndSend ack
-                ? ack.sends()
-                : command instanceof SendingCommand.SendMany many ? many.sends() : List.of();
+        List<SendingCommand.TargetedSend> sends = targetedSends(command);
         return sends.isEmpty()
                 ? command.queue()
                 : sends.stream()
@@ -286,11 +342,14 @@ public final class HeapCapacity implements AutoCloseable {
     private static long growth(SendingCommand.OutgoingMessage sending, @Nullable ReplicatedQueueStats queue) {
         boolean grouped = sending.message().group() != null;
         boolean named = sending.scheduling().isNamed();
+        boolean hasTenant = sending.message().tenant() != null;
         boolean isTracked = named
+                || hasTenant
                 || sending.scheduling().priority() > 0
                 || settings(queue).requiresTracking(grouped, sending.delayMillis(), sending.timeToLiveMillis());
         return (isTracked ? MESSAGE_BYTES : 0)
                 + (named ? NAME_BYTES : 0)
+                + (hasTenant ? TENANT_BYTES : 0)
                 + (grouped ? GROUP_BYTES : 0)
                 + (sending.message().key() == null ? 0 : KEY_BYTES);
     }

@@ -21,6 +21,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
@@ -401,6 +402,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public CompletableFuture<Messages> select(String queue, Selection selection) {
         return read(() -> core.select(queue, selection));
+    }
+
+    @Override
+    public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
+        return readBarrier(deadlineNanos).thenCompose(upToDate -> read(() -> core.tenants(queue, limit)));
     }
 
     @Override

@@ -1,0 +1,165 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.PurgeTenant;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.wire.WireReader;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The tenants of a queue by name: their limit on messages, their purge, reports about them, and their snapshot. */
+final class TenantRules {
+    /** Stands for {@link Tenants#NONE} where tenants are named. */
+    static final String NO_NAME = "";
+
+    /** How many tenants of a queue the heap usage lists. All others count as small. */
+    private static final int LISTED_IN_HEAP_USAGE = 16;
+
+    private TenantRules() {}
+
+    /** Returns the tenant of a message that is stored under these rules, or {@link #NO_NAME}. */
+    static String nameOf(MessageBody message, Rules rules) {
+        String name = rules.has(Rule.TENANTS) ? message.tenant() : null;
+        return name == null ? NO_NAME : name;
+    }
+
+    static String nameOf(QueueData queue, TrackedMessage message) {
+        return message.tenant == Tenants.NONE
+                ? NO_NAME
+                : queue.tracked.useTenants().names.name(message.tenant);
+    }
+
+    /** Whether a send may add so many messages of this tenant. */
+    static boolean hasCapacityFor(QueueData queue, String tenant, long messages) {
+        long limit = queue.setting(Setting.TENANT_MAX_MESSAGES);
+        if (limit == 0 || messages <= 0) {
+            return true;
+        }
+        Tenants tenants = queue.tracked.tenants();
+        long stored;
+        if (tenant.equals(NO_NAME)) {
+            stored = queue.liveCount() - (tenants == null ? 0 : tenants.allMessages());
+        } else {
+            stored = tenants == null ? 0 : tenants.counts(tenants.names.find(tenant)).messages;
+        }
+        return messages <= limit - stored;
+    }
+
+    static Result purge(PurgeTenant command, QueueData queue, BatchContext batch) {
+        Tenants tenants = queue.tracked.tenants();
+        long tenant = tenants == null ? -1 : tenants.names.find(command.tenant());
+        if (tenants == null || tenant < 0) {
+            return new Result.Purged(0);
+        }
+        int count = 0;
+        // The heads of groups go last, so that no message that is about to be purged becomes available.
+        for (int list = Tenants.DELAYED; list >= 0; list--) {
+            for (long id = tenants.first(tenant, list, 0);
+                    id > 0 && id < command.belowId();
+                    id = tenants.first(tenant, list, id)) {
+                queue.purge(Objects.requireNonNull(queue.tracked.find(id)), batch.runs);
+                if (++count == command.max()) {
+                    return new Result.Purged(count);
+                }
+            }
+        }
+        if (tenants.counts(tenant).leased > 0) {
+            for (TrackedMessage message : queue.tracked.from(MessageTable.tag(StoredState.LEASED), 0)) {
+                if (message.tenant == tenant && message.id < command.belowId()) {
+                    message.purged = true;
+                    queue.tracked.update(message);
+                }
+            }
+        }
+        return new Result.Purged(count);
+    }
+
+    /** Returns up to {@code limit} tenants, those with the most messages first. */
+    static List<TenantStats> largest(QueueData queue, int limit) {
+        Tenants tenants = queue.tracked.tenants();
+        return tenants == null
+                ? List.of()
+                : tenants.largest(limit).stream()
+                        .map(tenant -> describe(queue, tenants, tenant))
+                        .sorted(Comparator.comparingLong(TenantStats::total)
+                                .reversed()
+                                .thenComparing(TenantStats::name))
+                        .limit(limit)
+                        .toList();
+    }
+
+    private static TenantStats describe(QueueData queue, Tenants tenants, long tenant) {
+        Tenants.Counts counts = tenants.counts(tenant);
+        long ready = counts.messages - counts.leased - counts.delayed;
+        long maxMessages = queue.setting(Setting.TENANT_MAX_MESSAGES);
+        boolean atMaxLeased = tenants.freeLeases(tenant, queue.tracked.count(StoredState.LEASED)) == 0;
+        TrackedMessage oldest = oldestReady(queue, tenants, tenant);
+        return new TenantStats(
+                tenants.names.name(tenant),
+                ready,
+                counts.leased,
+                counts.delayed,
+                tenants.dead(tenant),
+                oldest == null ? 0 : oldest.sentAtMillis,
+                (ready > 0 && atMaxLeased ? TenantStats.AT_MAX_LEASED : 0)
+                        | (ready > 0 && tenants.isThrottled(tenant) ? TenantStats.AT_RATE_LIMIT : 0)
+                        | (maxMessages > 0 && counts.messages >= maxMessages ? TenantStats.AT_MAX_MESSAGES : 0));
+    }
+
+    private static @Nullable TrackedMessage oldestReady(QueueData queue, Tenants tenants, long tenant) {
+        long oldest = Long.MAX_VALUE;
+        for (int list = 0; list <= Tenants.BLOCKED; list++) {
+            long id = tenants.first(tenant, list, 0);
+            oldest = id == 0 ? oldest : Math.min(oldest, id);
+        }
+        return queue.tracked.find(oldest);
+    }
+
+    /** Divides the queue's heap bytes among its largest tenants by their messages. Empty if it has no tenants. */
+    static Map<String, Long> heapUsage(QueueData queue) {
+        Tenants tenants = queue.tracked.tenants();
+        if (tenants == null || tenants.allMessages() + tenants.allDead() == 0) {
+            return Collections.emptyMap();
+        }
+        long bytesPerMessage = queue.indexedBytes / queue.tracked.size();
+        Map<String, Long> bytes = new TreeMap<>();
+        bytes.put(NO_NAME, bytesPerMessage * (queue.tracked.size() - tenants.allMessages() - tenants.allDead()));
+        for (long tenant : tenants.largest(LISTED_IN_HEAP_USAGE)) {
+            bytes.put(
+                    tenants.names.name(tenant),
+                    bytesPerMessage * (tenants.counts(tenant).messages + tenants.dead(tenant)));
+        }
+        return bytes;
+    }
+
+    static void write(QueueData queue, Image image) {
+        Tenants tenants = queue.tracked.tenants();
+        image.out().putFlag(tenants != null && !tenants.isEmpty());
+        if (tenants != null && !tenants.isEmpty()) {
+            tenants.write(image);
+        }
+    }
+
+    /** Call it once the queue has its messages and settings. */
+    static void read(QueueData queue, WireReader in) {
+        boolean stored = in.getFlag();
+        if (!stored && queue.tracked.tenants() != null) {
+            throw in.malformed("messages of unknown tenants");
+        }
+        if (stored || queue.settings().limitsTenantDeliveries()) {
+            queue.tracked.useTenants().configure(queue.settings(), false);
+        }
+        if (stored) {
+            queue.tracked.useTenants().read(in);
+        }
+    }
+}
