@@ -123,7 +123,7 @@ class OpenApiTest {
         JsonNode schemas = description.path("components").path("schemas");
         RawHttp.once(http.address(), "PUT /queues/failed", "{\"fifo\":true}");
         RawHttp.once(http.address(), "PUT /queues/full", """
-                {"rateLimit":"1/s","maxLeased":1,"deadLetterQueue":"failed","maxMessageBytes":9,"fifo":true,"labels":{"a":"b"}}""");
+                {"rateLimit":"1/s","tenantRateLimit":"1/s","maxLeased":1,"deadLetterQueue":"failed","maxMessageBytes":9,"fifo":true,"labels":{"a":"b"}}""");
         for (QueueSetting setting : QueueSetting.ALL) {
             if (setting.optional() && setting.kind() != QueueSetting.Kind.TEXT) {
                 RawHttp.once(

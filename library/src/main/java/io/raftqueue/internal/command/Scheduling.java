@@ -12,6 +12,9 @@ package io.raftqueue.internal.command;
 public record Scheduling(int priority, OnName onName, boolean fixedTime, boolean ttlFromQueue, boolean hasTenant) {
     public static final Scheduling NONE = new Scheduling(0, OnName.UNNAMED, false);
 
+    /** Of a message that has a tenant, but no other of these options. */
+    public static final Scheduling TENANT = new Scheduling(0, OnName.UNNAMED, false, false, true);
+
     private static final int PRIORITY_MASK = 15;
     private static final int ON_NAME_SHIFT = 4;
     private static final int FIXED_TIME = 64;

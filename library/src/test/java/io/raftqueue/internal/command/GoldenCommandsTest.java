@@ -218,6 +218,17 @@ public class GoldenCommandsTest {
         assertPinned("/golden/commands-v8.txt", batches);
     }
 
+    @Test
+    void level9CommandsKeepTheirBytes() {
+        var body = new MessageBody(new byte[0], "text/plain", Map.of("raftqueue.tenant", "a"), 0, null);
+        var send = new SendingCommand.SendEach("q", List.of(new OutgoingMessage(body, -1, -1, Scheduling.TENANT)));
+        Map<String, CommandBatch> batches = new TreeMap<>();
+        batches.put("purge-tenant", batch(9, new PurgeTenant("q", "a", 300, 5)));
+        batches.put("send-with-tenant", batch(9, send));
+        assertPinned("/golden/commands-v9.txt", batches);
+        assertThat(send.level()).isEqualTo(9);
+    }
+
     private static Map<String, Command> level7Sends() {
         var named = new MessageBody(new byte[0], "text/plain", Map.of(":name", "n", ":priority", "5"), 0, null);
         var replacing = new OutgoingMessage(named, 1_000, -1, new Scheduling(5, Scheduling.OnName.REPLACE, true));
@@ -293,7 +304,8 @@ public class GoldenCommandsTest {
                                 "/golden/commands-v5.txt",
                                 "/golden/commands-v6.txt",
                                 "/golden/commands-v7.txt",
-                                "/golden/commands-v8.txt")
+                                "/golden/commands-v8.txt",
+                                "/golden/commands-v9.txt")
                         .stream()
                         .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
                         .map(Object::getClass))
@@ -395,6 +407,11 @@ public class GoldenCommandsTest {
                         new SendOutcome(301, SendOutcome.Kind.REPLACED, 300, 0),
                         new SendOutcome(301, SendOutcome.Kind.KEPT, 0, 0),
                         new SendOutcome(8, SendOutcome.Kind.DUPLICATE, 0, 0)))));
+        lists.put(
+                "tenants",
+                List.of(
+                        new Result.Tenants(List.of(new TenantStats("a", 300, 2, 3, 4, 5, TenantStats.AT_RATE_LIMIT))),
+                        new Result.Refused(Result.Refusal.QUEUE_FULL, 7, "a")));
         lists.put("cancelled", List.of(new Result.Cancelled(300, 7)));
         lists.put("refused-message", List.of(new Result.Refused(Result.Refusal.KEY_REUSED, 300)));
 

@@ -316,6 +316,22 @@ class GoldenSnapshotTest {
         assertThat(hex(out.toByteArray())).isEqualTo(hex(new GoldenBytes("/golden/redrives-v9.txt").bytes("appended")));
     }
 
+    @Test
+    void level9HasTenants() {
+        QueueState state = new QueueState();
+        apply(state, 9, 3, new Command.Configure("q", Map.of(Setting.TENANT_RATE_MESSAGES, 1L)));
+        apply(state, 9, 4, new Command.SendAll("q", List.of(ofTenant("a"), ofTenant("b"))));
+        apply(state, 9, 5, new Command.Take("q", 1));
+
+        GoldenBytes golden = new GoldenBytes("/golden/tenants-v9.txt");
+        assertThat(state.snapshot()).containsSequence(golden.bytes("message")).endsWith(golden.bytes("tenants"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
+    private static MessageBody ofTenant(String tenant) {
+        return new MessageBody(new byte[5], "text/plain", Map.of("raftqueue.tenant", tenant), 3, null);
+    }
+
     private static QueueState restore(String version, String name) {
         return QueueState.restore(new GoldenBytes("/golden/snapshots-" + version + ".txt").bytes(name));
     }

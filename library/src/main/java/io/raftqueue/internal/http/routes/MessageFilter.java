@@ -24,6 +24,7 @@ record MessageFilter(
         @Nullable String key,
         @Nullable String group,
         @Nullable String name,
+        @Nullable String tenant,
         @Nullable String header,
         @Nullable String text,
         @Nullable String error) {
@@ -41,6 +42,7 @@ record MessageFilter(
                 uri.parameter("key"),
                 uri.parameter("group"),
                 uri.parameter("name"),
+                uri.parameter("tenant"),
                 uri.parameter("header"),
                 text == null ? null : text.toLowerCase(Locale.ROOT),
                 error);
@@ -51,6 +53,7 @@ record MessageFilter(
         return (key == null || key.equals(message.key()))
                 && (group == null || group.equals(message.group()))
                 && (name == null || name.equals(message.name()))
+                && (tenant == null || tenant.equals(message.tenant()))
                 && (header == null || hasHeader(message.headers(), header))
                 && (error == null || hasError(ErrorGroups.lastError(status), error))
                 && (text == null || hasText(status, text));
@@ -70,7 +73,7 @@ record MessageFilter(
     /** Looks everywhere, because whoever searches for an order number rarely knows where the sender put it. */
     private static boolean hasText(MessageStatus<EncodedMessage> status, String text) {
         Message<EncodedMessage> message = status.message();
-        for (String value : message.headers().values()) { // includes the group and the name
+        for (String value : message.headers().values()) { // includes the group, the name and the tenant
             if (contains(value, text)) {
                 return true;
             }

@@ -70,6 +70,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);
         new OperatorRoutes(node, this).addTo(routes);
         new RedriveRoutes(node, this).addTo(routes);
+        new TenantRoutes(node, this).addTo(routes);
     }
 
     static String name(Call call) {

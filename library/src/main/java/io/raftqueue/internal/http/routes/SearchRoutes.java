@@ -113,6 +113,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 call,
                 "key",
                 "group",
+                "tenant",
                 "name",
                 "header",
                 "text",

@@ -80,6 +80,7 @@ final class MessageDecoder {
         headers.forEach((name, value) -> {
             if (attributes.size() < MessageAttribute.MAX_COUNT
                     && MessageAttribute.isValidName(name)
+                    && !name.equals(ReservedHeaders.TENANT)
                     && isRequested(name)) {
                 MessageAttribute attribute =
                         validOrNull(name, types.getOrDefault(name, MessageAttribute.STRING), value);
@@ -120,7 +121,8 @@ final class MessageDecoder {
                 system,
                 "ApproximateFirstReceiveTimestamp",
                 Math.max(message.firstDeliveredAtMillis(), body.sentAtMillis()));
-        add(system, "MessageGroupId", headers.getOrDefault(ReservedHeaders.SQS_GROUP, body.group()));
+        String group = body.group() != null ? body.group() : body.tenant();
+        add(system, "MessageGroupId", headers.getOrDefault(ReservedHeaders.SQS_GROUP, group));
         add(
                 system,
                 MessageEncoder.TRACE_HEADER,

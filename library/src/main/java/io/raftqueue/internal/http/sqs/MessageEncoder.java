@@ -2,7 +2,9 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
@@ -114,7 +116,8 @@ final class MessageEncoder {
             body = body.withHeaders(all);
         }
         return new Encoded(
-                new OutgoingMessage(body, delayMillis(entry), -1),
+                new OutgoingMessage(
+                        body, delayMillis(entry), -1, body.tenant() == null ? Scheduling.NONE : Scheduling.TENANT),
                 new Struct()
                         .with(Field.MD5_OF_MESSAGE_BODY, Digests.md5Hex(payload))
                         .with(Field.MD5_OF_MESSAGE_ATTRIBUTES, MessageAttribute.md5(attributes))
@@ -172,7 +175,8 @@ final class MessageEncoder {
             if (id != null) {
                 throw invalid("MessageDeduplicationId is for FIFO queues only");
             } else if (group != null) {
-                headers.put(ReservedHeaders.SQS_GROUP, group);
+                boolean fair = queue.settings().get(Setting.FAIR_RECEIVES) == 1;
+                headers.put(fair ? ReservedHeaders.TENANT : ReservedHeaders.SQS_GROUP, group);
             }
             return null;
         }

@@ -1,0 +1,227 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
+import io.raftqueue.TenantStatus;
+import io.raftqueue.TestNodes;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.PurgeTenant;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tenants on a real node: in Java, through the client, over HTTP and over SQS. */
+class TenantsTest {
+    private static final Duration WAIT = Duration.ofMinutes(1);
+
+    private static RaftNode node;
+    private static HttpAdapter http;
+    private static RaftQueueClient client;
+
+    private final String name = "q" + UUID.randomUUID();
+    private final String path = "/queues/" + name;
+    private final RaftQueue<String> local = node.queue(name, PayloadCodec.string());
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = TestNodes.temporary();
+        node.awaitReady(WAIT);
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+        client = RaftQueueClient.builder().to(http.address()).open();
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        http.close();
+        node.close();
+    }
+
+    static Stream<Named<QueueProvider>> providers() {
+        return Stream.of(Named.of("member", node), Named.of("client", client));
+    }
+
+    private static SendOptions of(String tenant) {
+        return SendOptions.none().tenant(tenant);
+    }
+
+    /** In the body, an apostrophe stands for a quotation mark. */
+    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
+        return RawHttp.once(
+                http.address(),
+                line + " HTTP/1.1",
+                List.of(headers),
+                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static JsonNode json(String line, String body, String... headers) throws IOException {
+        RawHttp.RawResponse response = request(line, body, headers);
+        assertThat(response.status()).as(response.text()).isBetween(200, 204);
+        return new ObjectMapper().readTree(response.body());
+    }
+
+    private JsonNode sqs(String action, String fields) throws IOException {
+        return json(
+                "POST /",
+                "{'QueueUrl':'http://localhost/000000000000/" + name + "'," + fields + "}",
+                "X-Amz-Target: AmazonSQS." + action,
+                "Content-Type: application/x-amz-json-1.0");
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void newcomerIsServedAheadOfAFlood(QueueProvider provider) throws InterruptedException {
+        RaftQueue<String> queue = provider.queue(name, PayloadCodec.string());
+        queue.sendAll(Collections.nCopies(100, "flood"), payload -> of("large"));
+        Delivery<String> first = queue.lease();
+        queue.send("hello", of("small"));
+
+        assertThat(queue.tenants(9))
+                .extracting(TenantStatus::name, TenantStatus::ready, TenantStatus::leased)
+                .containsExactly(tuple("large", 99L, 1L), tuple("small", 1L, 0L));
+        assertThat(first.message().tenant()).isEqualTo("large");
+        assertThat(queue.peek()).extracting(Message::tenant).isEqualTo("small");
+        assertThat(queue.poll()).isEqualTo("hello");
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void callerWaitsForATenantsLimitWithoutLogEntries(QueueProvider provider) throws Exception {
+        RaftQueue<String> queue = provider.queue(name, PayloadCodec.string());
+        queue.changeSettings(Map.of("tenantMaxLeased", "1"));
+        queue.sendAll(List.of("a", "b"), payload -> of("t"));
+        Delivery<String> first = queue.lease();
+        long before = node.status().commitIndex();
+
+        assertThat(queue.lease(Duration.ofMillis(200))).isNull();
+        assertThat(node.status().commitIndex() - before).isLessThan(5);
+        assertThat(queue.tenants(1).get(0).throttledBy()).isEqualTo("tenantMaxLeased");
+        CompletableFuture<Delivery<String>> second = queue.leaseAsync(WAIT);
+        first.ack();
+        assertThat(second.get().payload()).isEqualTo("b");
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void waitingCallerIsWokenWhenATenantHasATokenAgain(QueueProvider provider) throws InterruptedException {
+        RaftQueue<String> queue = provider.queue(name, PayloadCodec.string());
+        queue.changeSettings(Map.of("tenantRateLimit", "4/s"));
+        queue.sendAll(List.of("a", "b"), payload -> of("t"));
+
+        assertThat(List.of(queue.poll(WAIT), queue.poll(WAIT))).containsExactly("a", "b");
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void fullTenantIsRefusedByName(QueueProvider provider) throws InterruptedException {
+        RaftQueue<String> queue = provider.queue(name, PayloadCodec.string());
+        queue.changeSettings(Map.of("tenantMaxMessages", "1"));
+        queue.send("a", of("full"));
+        Delivery<String> full = queue.lease();
+        queue.send("b", of("other"));
+        Delivery<String> other = queue.lease();
+
+        Stream.<Runnable>of(
+                        () -> queue.send("c", of("full")),
+                        () -> provider.sendAtomically(sends -> sends.send(queue, "c", of("full"))),
+                        () -> other.ack(sends -> sends.send(queue, "c", of("full"))))
+                .forEach(send -> assertThatThrownBy(send::run)
+                        .hasMessageContainingAll("tenant full of queue " + name, "tenantMaxMessages")
+                        .isInstanceOfSatisfying(
+                                QueueFullException.class,
+                                e -> assertThat(e.tenant()).isEqualTo("full")));
+        assertThat(queue.tenants(9)).extracting(TenantStatus::refusedBy).containsOnly("tenantMaxMessages");
+        assertThat(full.ack(sends -> sends.send(queue, "c", of("full")))).hasSize(1);
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void purgeOfATenantTakesSeveralSteps(QueueProvider provider) {
+        RaftQueue<String> queue = provider.queue(name, PayloadCodec.string());
+        queue.sendAll(Collections.nCopies(2 * PurgeTenant.MAX_MESSAGES, "flood"), payload -> of("large"));
+        queue.send("hello", of("small"));
+
+        assertThat(queue.purgeTenant("large")).isEqualTo(2 * PurgeTenant.MAX_MESSAGES);
+        assertThat(queue.tenants(9)).extracting(TenantStatus::name).containsExactly("small");
+    }
+
+    @Test
+    void httpSendsListsSearchesAndPurges() throws IOException {
+        json("POST " + path + "/messages?tenant=a%2Fb%20%C3%A4", "one");
+        json(
+                "POST " + path + "/messages:batch",
+                "{'messages':[{'payload':1,'tenant':'..'},{'payload':2,'tenant':'..'}]}");
+
+        JsonNode tenants = json("GET " + path + "/tenants", "").path("tenants");
+        assertThat(tenants.findValuesAsText("name")).containsExactly("..", "a/b ä");
+        assertThat(tenants.path(0).toString())
+                .matches("\\{.name.:....,.ready.:2,.leased.:0,.delayed.:0,.dead.:0,.oldestAge.:.\\d+ms.}");
+        assertThat(json("GET " + path + "/messages:search?tenant=..", "").findValuesAsText("tenant"))
+                .containsExactly("..", "..");
+        assertThat(json("DELETE " + path + "/tenants/%2E%2E", "").toString()).isEqualTo("{\"purged\":2}");
+        assertThat(json("DELETE " + path + "/tenants/a%2Fb%20%C3%A4", "").toString())
+                .isEqualTo("{\"purged\":1}");
+        assertThat(request("GET /queues/missing/tenants", "").status()).isEqualTo(404);
+        assertThat(request("DELETE /queues/missing/tenants/a", "").status()).isEqualTo(404);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "line%0Abreak", "%00"})
+    void invalidNameIsRefusedAndStoresNothing(String tenant) throws IOException {
+        RawHttp.RawResponse response = request("POST " + path + "/messages?tenant=" + tenant, "x");
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("the name of a tenant must");
+        assertThat(local.size()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tenantMaxLeased=100001", "tenantRateLimit=fast", "tenantMaxMessages=-1"})
+    void invalidLimitIsRefusedByName(String setting) {
+        String[] parts = setting.split("=", 2);
+
+        assertThatThrownBy(() -> local.changeSettings(Map.of(parts[0], parts[1])))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith(parts[0]);
+    }
+
+    @Test
+    void sqsGroupIsATenantOnlyWithFairReceives() throws IOException {
+        local.changeSettings(Map.of("lease", "1h"));
+        sqs("SendMessage", "'MessageBody':'a','MessageGroupId':'before'");
+        local.changeSettings(Map.of("fairReceives", "true"));
+        sqs("SendMessage", "'MessageBody':'b','MessageGroupId':'after'");
+        local.send("forwarded", new SendOptions(null, local.peek().headers(), null, null, null));
+
+        assertThat(local.tenants(9)).extracting(TenantStatus::name).containsExactly("after");
+        JsonNode received = sqs(
+                "ReceiveMessage", "'MaxNumberOfMessages':2,'AttributeNames':['All'],'MessageAttributeNames':['All']");
+        assertThat(received.findValuesAsText("MessageGroupId")).containsExactly("before", "after");
+        assertThat(received.findValues("MessageAttributes")).isEmpty();
+    }
+}
