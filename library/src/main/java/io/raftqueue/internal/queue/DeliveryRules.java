@@ -200,13 +200,13 @@ final class DeliveryRules {
                 inRuns.finish(messages);
             }
             TrackedMessage first = messages.get(0);
-            parts.add(leased(queue, messages, index, millis, lease.epochMillis() > 0)
+            parts.add(LeaseResults.of(queue, messages, index, millis, lease.epochMillis() > 0)
                     .withOrder(lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED, first.runEnd));
             if (millis == 0) { // only now, or they would be leased again
                 messages.forEach(message -> endInstantLease(queue, message));
             }
         }
-        return parts.isEmpty() ? emptyLease(queue.uid()) : Result.Runs.of(parts);
+        return parts.isEmpty() ? LeaseResults.empty(queue.uid()) : Result.Runs.of(parts);
     }
 
     /**
@@ -311,54 +311,6 @@ final class DeliveryRules {
             message.until = until;
         }
         return messages;
-    }
-
-    /** Returns an empty lease result. */
-    static Result.Leased emptyLease(long queueUid) {
-        return new Result.Leased(queueUid, 0, 0, 0, 0, 0, 0, 0);
-    }
-
-    /**
-     * @param run messages with consecutive ids and bodies, and equal delivery counts
-     * @param withTime whether to report their first delivery
-     */
-    private static Result.Leased leased(
-            QueueData queue, List<TrackedMessage> run, long entry, long millis, boolean withTime) {
-        if (run.isEmpty()) {
-            return emptyLease(queue.uid());
-        }
-        TrackedMessage head = run.get(0);
-        return new Result.Leased(
-                queue.uid(),
-                head.id,
-                run.size(),
-                head.bodyQueue,
-                head.body,
-                head.deliveries,
-                entry,
-                millis,
-                withTime ? head.firstDeliveredAtMillis : 0);
-    }
-
-    /** Returns the first run of these deliveries that can still be settled. */
-    static Result.Leased stillOpen(QueueData queue, Result.Leased leased) {
-        List<TrackedMessage> run = new ArrayList<>();
-        for (long id = leased.firstId(); id < leased.firstId() + leased.count(); id++) {
-            TrackedMessage message = find(queue, new Delivery(id, leased.entry()));
-            TrackedMessage head = run.isEmpty() ? message : run.get(0);
-            boolean follows = message != null
-                    && head != null
-                    && message.bodyQueue == head.bodyQueue
-                    && message.body == head.body + run.size();
-            if (follows) {
-                run.add(message);
-            } else if (!run.isEmpty()) {
-                break;
-            }
-        }
-        Result.Leased open =
-                leased(queue, run, leased.entry(), leased.leaseMillis(), leased.firstDeliveredAtMillis() > 0);
-        return run.isEmpty() ? open : open.withOrder(leased.expirations(), leased.runEnd());
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -12,9 +11,6 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
-import io.raftqueue.internal.packed.Image;
-import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -41,15 +37,17 @@ final class QueueData {
     private final SettledDeliveries settled;
 
     /** Oldest first. Empty before level 8. */
-    private final List<PurgedMessages> purges = new ArrayList<>(0);
+    final List<PurgedMessages> purges = new ArrayList<>(0);
 
-    private ReturnableIds returnable = new ReturnableIds();
+    ReturnableIds returnable = new ReturnableIds();
     final Counters counters;
 
     /** Empty before level 8. */
     final RedriveTasks redrives = new RedriveTasks();
 
-    private ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
+    /** Changed by {@link #setSettings}, except while a snapshot is read. */
+    ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
+
     private QueueMetadata metadata = QueueMetadata.NONE;
 
     /** The heap bytes of the labels, cached because they are read often. */
@@ -59,7 +57,8 @@ final class QueueData {
     long lastRequeueEntry;
 
     /** Null unless the queue has a rate limit. */
-    private @Nullable TokenBucket rateLimit;
+    @Nullable
+    TokenBucket rateLimit;
 
     /** What {@link Queues} has last indexed: {@link #nextDue} and {@link #heapBytes}. */
     long indexedDue = Long.MAX_VALUE;
@@ -77,11 +76,11 @@ final class QueueData {
     }
 
     /** Creates a queue in which no message was ever leased or returned. */
-    private QueueData(String name, long uid, MessageIdRange range, Counters counters, SettledDeliveries settled) {
+    QueueData(String name, long uid, MessageIdRange range, Counters counters, SettledDeliveries settled) {
         this(name, uid, range, new TrackedMessages(uid), new MessageBodies(uid, range), counters, settled);
     }
 
-    private QueueData(
+    QueueData(
             String name,
             long uid,
             MessageIdRange range,
@@ -180,7 +179,7 @@ final class QueueData {
         return range.bytes() + tracked.liveBytes();
     }
 
-    private long sent() {
+    long sent() {
         return range.count() + tracked.size() + counters.removed();
     }
 
@@ -659,130 +658,5 @@ final class QueueData {
         if (rules.has(Rule.USES_RUNS)) {
             returnable.upgradeToLevel6(tracked.from(TrackedMessages.tags(EnumSet.allOf(StoredState.class)), 0));
         }
-    }
-
-    void write(Image image, int level) {
-        WireWriter out = image.out();
-        out.putString(name);
-        out.putVarint(uid);
-        out.putVarint(range.firstId());
-        counters.write(out);
-        settings.write(out, 1);
-        range.writeBacklog(out);
-        if (level >= CommandCodec.LEVEL_6) {
-            range.skipped.writeRuns(image, 0);
-        }
-        if (level > 1) {
-            settings.write(out, CommandCodec.LEVEL_5);
-            writeLevel5(image, level);
-        }
-        if (level >= CommandCodec.LEVEL_7) {
-            settings.write(out, CommandCodec.LEVEL_7);
-            counters.writeLevel7(out);
-            settings.writeDeadLetterQueue(out);
-            metadata.write(out, level);
-            if (rateLimit != null) {
-                rateLimit.write(out);
-            }
-        }
-        if (level >= CommandCodec.LEVEL_8) {
-            settings.writeNumbered(out);
-            out.putVarint(purges.size());
-            purges.forEach(purge -> purge.write(image, uid, level));
-            image.out().putVarint(lastRequeueEntry);
-            redrives.write(image.out(), level);
-        }
-        if (level >= CommandCodec.LEVEL_9) {
-            TenantRules.write(this, image);
-        }
-    }
-
-    private void writeLevel5(Image image, int level) {
-        returnable.write(image);
-        counters.writeLevel5(image.out());
-        bodies.write(image, range.firstId(), nextId(), level);
-        TrackedMessagesCodec.write(tracked.freeze(image), image, uid, level);
-        range.write(image, level);
-    }
-
-    /**
-     * @param interim non-null if the snapshot has an interim level
-     */
-    static QueueData read(WireReader in, String name, Queues queues, @Nullable InterimLevels interim) {
-        int level = queues.level();
-        long uid = in.getVarint(1, queues.nextUid() - 1, "queue uid");
-        long firstId = in.getVarint(1, Long.MAX_VALUE, "first id");
-        Counters counters = Counters.read(in, level < CommandCodec.LEVEL_7 ? firstId : Long.MAX_VALUE);
-        ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL.read(in, 1);
-        Backlog backlog = Backlog.read(in, level, queues.bucketBudget);
-        if (firstId + backlog.messages() < firstId) {
-            throw in.malformed("ids of queue " + name + " past the largest number");
-        }
-        MessageIdRange range = new MessageIdRange(firstId, backlog);
-        if (level >= CommandCodec.LEVEL_6) {
-            range.readSkipped(in);
-        }
-        if (level > 1) {
-            settings = settings.read(in, CommandCodec.LEVEL_5);
-        }
-        QueueData queue = level > 1
-                ? readLevel5(in, name, uid, range, counters, queues, interim)
-                : new QueueData(name, uid, range, counters, queues.settled);
-        if (level >= CommandCodec.LEVEL_7) {
-            settings = settings.read(in, CommandCodec.LEVEL_7);
-            counters.readLevel7(in);
-            settings = settings.readDeadLetterQueue(in);
-            if (name.equals(settings.deadLetterQueue())) {
-                throw in.malformed("queue " + name + " is its own dead-letter queue");
-            }
-            queue.setMetadata(QueueMetadata.read(in, level));
-            queue.rateLimit = settings.get(Setting.RATE_MESSAGES) == 0 ? null : TokenBucket.read(in, settings);
-        }
-        if (level >= CommandCodec.LEVEL_8) {
-            settings = settings.readNumbered(in, level);
-        }
-        int purges = level < CommandCodec.LEVEL_8 ? 0 : in.getCount(0, Integer.MAX_VALUE, 9, "number of purges");
-        for (int i = 0; i < purges; i++) {
-            queue.purges.add(PurgedMessages.read(in, uid, firstId, queue.bodies, level));
-        }
-        queue.lastRequeueEntry = level < CommandCodec.LEVEL_8 ? 0 : in.getNumber("entry of the last requeue");
-        if (level >= CommandCodec.LEVEL_8) {
-            queue.redrives.read(name, in, level);
-        }
-        queue.settings = settings;
-        if (level >= CommandCodec.LEVEL_9) {
-            TenantRules.read(queue, in);
-        }
-        if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
-            throw in.malformed("more messages were removed from queue " + name + " than were sent");
-        }
-        return queue;
-    }
-
-    private static QueueData readLevel5(
-            WireReader in,
-            String name,
-            long uid,
-            MessageIdRange range,
-            Counters counters,
-            Queues queues,
-            @Nullable InterimLevels interim) {
-        ReturnableIds returnable = ReturnableIds.read(
-                in,
-                uid,
-                range.firstId(),
-                queues.rules().has(Rule.USES_RUNS),
-                interim == null ? null : queues.recentTakes);
-        counters.readLevel5(in, range, queues.level());
-        long nextId = range.nextId();
-        MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());
-        TrackedMessages tracked = TrackedMessagesCodec.read(in, uid, nextId, bodies, queues.level());
-        QueueData queue = new QueueData(name, uid, range, tracked, bodies, counters, queues.settled);
-        if (interim != null) {
-            interim.readSettled(in, uid);
-        }
-        range.read(in, queues.level());
-        queue.returnable = returnable;
-        return queue;
     }
 }

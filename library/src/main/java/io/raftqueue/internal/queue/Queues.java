@@ -224,28 +224,9 @@ final class Queues {
         List<Result> open = byName.values().stream()
                 .filter(queue -> queue.uid() == first.queueUid())
                 .findFirst()
-                .map(queue -> openParts(queue, cached.parts()))
+                .map(queue -> LeaseResults.openParts(queue, cached.parts()))
                 .orElse(List.of());
-        return open.isEmpty() ? DeliveryRules.emptyLease(first.queueUid()) : Result.Runs.of(open);
-    }
-
-    /** A {@linkplain LeasedRuns run} ends at its first gap, because another consumer may hold the missing message. */
-    private static List<Result> openParts(QueueData queue, List<Result> parts) {
-        List<Result> open = new ArrayList<>();
-        Set<Long> brokenRuns = new TreeSet<>();
-        for (Result part : parts) {
-            if (part instanceof Result.Leased leased) {
-                Result.Leased valid = DeliveryRules.stillOpen(queue, leased);
-                boolean followsGap = valid.firstId() != leased.firstId() || brokenRuns.contains(leased.runEnd());
-                if (valid.count() > 0 && !(followsGap && leased.runEnd() != 0)) {
-                    open.add(valid);
-                }
-                if (valid.count() < leased.count()) {
-                    brokenRuns.add(leased.runEnd());
-                }
-            }
-        }
-        return open;
+        return open.isEmpty() ? LeaseResults.empty(first.queueUid()) : Result.Runs.of(open);
     }
 
     /** Adopts the secret proposed by a lease, if there is none yet. */
@@ -398,7 +379,7 @@ final class Queues {
             sends.recent.write(image);
         }
         out.putVarint(byName.size());
-        byName.values().forEach(queue -> queue.write(image, level));
+        byName.values().forEach(queue -> QueueDataCodec.write(queue, image, level));
     }
 
     /**
@@ -434,7 +415,7 @@ final class Queues {
             if (!Name.isValid(name) || name.compareTo(previous) <= 0) {
                 throw in.malformed("queue name '" + name + "' not allowed here");
             }
-            QueueData queue = QueueData.read(in, name, queues, interim);
+            QueueData queue = QueueDataCodec.read(in, name, queues, interim);
             queues.byName.put(name, queue);
             queues.sends.keys.onSettings(queue);
             queues.reindex(queue);

@@ -16,6 +16,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Rewrite;
@@ -25,6 +26,7 @@ import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -60,7 +62,9 @@ class CommandWorkTest {
         UNGROUPED,
         ONE_GROUP,
         INTERLEAVED_GROUPS,
-        EVERY_OTHER_IN_ITS_OWN_GROUP;
+        EVERY_OTHER_IN_ITS_OWN_GROUP,
+        ONE_TENANT,
+        INTERLEAVED_TENANTS;
 
         MessageBody message(int number, int size) {
             return switch (this) {
@@ -68,6 +72,9 @@ class CommandWorkTest {
                 case ONE_GROUP -> inGroup("g", BODY);
                 case INTERLEAVED_GROUPS -> inGroup("g" + number % (size / RUN_LENGTH), BODY);
                 case EVERY_OTHER_IN_ITS_OWN_GROUP -> number % 2 == 0 ? BODY : inGroup("g" + number, BODY);
+                case ONE_TENANT -> BODY.withHeaders(Map.of(ReservedHeaders.TENANT, "t0"));
+                case INTERLEAVED_TENANTS ->
+                    BODY.withHeaders(Map.of(ReservedHeaders.TENANT, "t" + number % (size / RUN_LENGTH)));
             };
         }
     }
@@ -279,6 +286,7 @@ class CommandWorkTest {
 
     private static List<Case> administration() {
         return List.of(
+                one("purge a tenant", q -> new PurgeTenant("q", "t0", Long.MAX_VALUE, q.size)),
                 repeated("delete", (q, id) -> new DeliveryCommand.Delete("q", q.size + 1 - id)),
                 repeated("configure", (q, id) -> new Command.Configure("q", Map.of(Setting.MAX_DELIVERIES, id))),
                 one("purge", q -> {
