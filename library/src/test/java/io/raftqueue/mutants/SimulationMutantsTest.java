@@ -50,7 +50,11 @@ class SimulationMutantsTest {
                 ""),
         BATCHES_HAVE_NO_BYTE_LIMIT(WORKERS, "node/worker/Invocation", "|| bytes + next.size() > MAX_BATCH_BYTES", ""),
         PREFETCH_IGNORES_BUFFERED_BYTES(WORKERS, "node/worker/Prefetch", "buffer.bytes() >= maxBytes", "maxBytes == 0"),
-        QUARANTINE_ADMITS_EVERY_WORKER(WORKERS, "node/worker/Quarantine", "|| isOccupiedBy(worker)", "|| true"),
+        QUARANTINE_ADMITS_EVERY_WORKER(
+                WORKERS,
+                "node/worker/Quarantine",
+                "occupant.compareAndSet(null, worker)",
+                "occupant.getAndSet(worker) != worker"),
         QUARANTINE_IS_NEVER_LEFT(WORKERS, "node/worker/Quarantine", "occupant.compareAndSet(worker, null);", ""),
         RUNS_IGNORE_THE_BYTES_OF_A_FETCH(
                 NODES,

@@ -112,10 +112,7 @@ class SourceMutantsTest {
                 change("node/ReplicatedQueue", "node.workers.onCommand();", "")),
         CRASHES_DEAD_LETTER_PREFETCHED_MESSAGES(
                 "node.worker.PrefetchTest#aCrashLoopMakesOneDeadLetter",
-                change(
-                        "node/worker/Suspects",
-                        "messages.get(i).expirations() > 0",
-                        "messages.get(i).expirations() < 0")),
+                change("node/worker/Suspects", "if (isSuspect(message)) {", "if (message.expirations() < 0) {")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(

@@ -304,7 +304,8 @@ public sealed interface DeliveryCommand extends Command {
     /**
      * Ends deliveries without an ack.
      *
-     * @param delayMillis the delay before a {@link NackType#RETRY}; -1 to use the queue's settings
+     * @param delayMillis the delay before a {@link NackType#RETRY}; -1 to use the queue's settings. From level 9 on also
+     *     that of a {@link NackType#RELEASE}, where -1 means none
      * @param error the error text to store with the message, or null
      */
     record Nack(

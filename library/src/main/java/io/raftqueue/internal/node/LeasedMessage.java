@@ -5,6 +5,7 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
@@ -188,6 +189,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         return lease.expirations() == Result.Leased.NOT_REPORTED
                 ? Math.min(1, deliveryCount() - 1)
                 : lease.expirations();
+    }
+
+    @Override
+    public boolean canBeDeferred() {
+        return leases.node.backend.formatLevel() >= CommandCodec.LEVEL_9;
     }
 
     @Override

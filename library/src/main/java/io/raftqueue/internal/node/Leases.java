@@ -236,7 +236,7 @@ final class Leases<T> implements WorkSource<T> {
                                 ? node.settings(queue.name()).lease().toMillis()
                                 : millis);
             case NACK -> nack(queueUid, deliveries, NackType.RETRY, millis, settlement.error());
-            case RELEASE -> nack(queueUid, deliveries, NackType.RELEASE, -1, null);
+            case RELEASE -> nack(queueUid, deliveries, NackType.RELEASE, millis, null);
             case REJECT -> nack(queueUid, deliveries, NackType.REJECT, -1, settlement.error());
         };
     }
@@ -339,7 +339,9 @@ final class Leases<T> implements WorkSource<T> {
     /** Settles deliveries by receipt, and returns the stale receipts. */
     CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement settlement) {
         node.workers.onSettling(receipts, settlement);
-        return withReceiptSecret(() -> settleReceipts(receipts, settlement));
+        // Only a worker defers messages: the time of an application's release has no meaning.
+        Settlement applied = settlement.kind() == Settlement.Kind.RELEASE ? Settlement.release() : settlement;
+        return withReceiptSecret(() -> settleReceipts(receipts, applied));
     }
 
     private CompletableFuture<List<String>> settleReceipts(Collection<String> receipts, Settlement settlement) {

@@ -462,17 +462,17 @@ final class DeliveryRules {
             deadLetter(queue, message, StoredState.REJECTED);
         } else if (nack.nackType() == NackType.RELEASE) {
             uncount(message);
-            makeReady(queue, message);
+            retryAfter(queue, message, rules.has(Rule.DELAYS_RELEASES) ? nack.delayMillis() : 0);
         } else if (exceededMaxDeliveries(queue, message)) {
             deadLetter(queue, message, StoredState.FAILED);
         } else {
-            long delay = nack.delayMillis() < 0 ? retryDelay(queue, message) : nack.delayMillis();
-            if (delay == 0) {
-                makeReady(queue, message);
-            } else {
-                queue.tracked.setState(message, StoredState.DELAYED, time + delay);
-            }
+            retryAfter(queue, message, nack.delayMillis() < 0 ? retryDelay(queue, message) : nack.delayMillis());
         }
+    }
+
+    private void retryAfter(QueueData queue, TrackedMessage message, long delay) {
+        queue.tracked.setState(
+                message, delay > 0 ? StoredState.DELAYED : StoredState.READY, delay > 0 ? time + delay : 0);
     }
 
     /**

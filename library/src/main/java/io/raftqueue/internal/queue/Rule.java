@@ -80,7 +80,9 @@ enum Rule {
      */
     REDRIVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_9),
     /** A reserved header assigns a message to one of the queue's {@link Tenants}. */
-    TENANTS(CommandCodec.LEVEL_9);
+    TENANTS(CommandCodec.LEVEL_9),
+    /** A release may have a delay. */
+    DELAYS_RELEASES(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

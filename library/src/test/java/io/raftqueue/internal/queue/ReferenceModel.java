@@ -1578,6 +1578,10 @@ final class ReferenceModel {
         } else if (nack.nackType() == NackType.RELEASE) {
             uncount(message);
             end(queue, message, false);
+            if (message.state == StoredState.READY && nack.delayMillis() > 0) {
+                message.state = StoredState.DELAYED;
+                message.until = time + nack.delayMillis();
+            }
         } else {
             end(queue, message, true);
             if (message.state == StoredState.READY && nack.delayMillis() > 0) {

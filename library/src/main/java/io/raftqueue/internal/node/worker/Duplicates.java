@@ -42,11 +42,10 @@ final class Duplicates<M extends HeldMessage> {
 
     /**
      * Stops watching an invocation whose handler has returned, and returns the deliveries to settle. If it succeeded, a
-     * redelivery is acked in place of the stale original. Otherwise the redelivery is handled next, or given up if it must
-     * keep its place in a run.
+     * redelivery is acked in place of the stale original. Otherwise the redelivery is given up, so that it returns in its
+     * place in a run, and through the quarantine.
      */
-    List<M> resolve(
-            Invocation<M> invocation, List<M> unsettled, boolean acked, List<M> givenUp, InvocationBuffer<M> buffer) {
+    List<M> resolve(Invocation<M> invocation, List<M> unsettled, boolean acked, List<M> givenUp) {
         List<M> current = new ArrayList<>(unsettled);
         for (M message : invocation.messages) {
             overdue.remove(new Key(message));
@@ -55,10 +54,8 @@ final class Duplicates<M extends HeldMessage> {
                 int index = acked ? current.indexOf(message) : -1;
                 if (index >= 0) {
                     current.set(index, duplicate.messages.get(0));
-                } else if (duplicate.messages.get(0).runEnd() != 0) {
-                    givenUp.addAll(duplicate.messages);
                 } else {
-                    buffer.addFirst(duplicate);
+                    givenUp.addAll(duplicate.messages);
                 }
             }
         }

@@ -15,7 +15,7 @@ public interface HeldMessage {
     /** The number of deliveries, including this one. */
     int deliveryCount();
 
-    /** How many of its leases have expired in a row. If any has, it is suspected of having crashed its process. */
+    /** How many of its leases have expired in a row, perhaps because it crashed its process. */
     int expirations();
 
     /** Identifies the messages of its response that must start in order: the id of the last of them, or 0 for none. */
@@ -41,6 +41,11 @@ public interface HeldMessage {
 
     /** Whether something may be waiting for its ack: the next message of its group, or a sender to a bounded queue. */
     boolean isAckUrgent();
+
+    /** Whether its cluster supports a release with a delay. An older one makes the message ready at once. */
+    default boolean canBeDeferred() {
+        return true;
+    }
 
     /** Whether its message becomes a dead letter if this delivery fails. */
     default boolean isLastAttempt(int maxDeliveries) {

@@ -61,11 +61,6 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         }
     }
 
-    void addFirst(Invocation<M> invocation) {
-        invocations.addFirst(invocation);
-        bytes += invocation.bytes;
-    }
-
     /** Returns the first invocation, after dropping stale deliveries from the front of the buffer, except those of runs. */
     @Nullable
     Invocation<M> first() {

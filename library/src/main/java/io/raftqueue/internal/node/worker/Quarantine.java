@@ -4,14 +4,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one worker of a node or client at a time run a suspect that must be alone, because a crash ends the handlers of
- * all queues. Thread-safe.
+ * Lets one worker of a node or client at a time run a round of {@link Suspects}, because a crash ends the handlers of all
+ * queues. Thread-safe.
  */
 final class Quarantine {
     private final AtomicReference<@Nullable Suspects<?>> occupant = new AtomicReference<>();
 
+    /** Fails also for the occupant itself. */
     boolean tryEnter(Suspects<?> worker) {
-        return occupant.compareAndSet(null, worker) || isOccupiedBy(worker);
+        return occupant.compareAndSet(null, worker);
     }
 
     /** Does nothing if the worker has not entered. */

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.internal.command.DeliveryCommand;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The part of {@link WorkerMachine} that tracks messages from the decision to settle them until the outcome is known.
@@ -110,16 +113,27 @@ final class Settlements<M extends HeldMessage> {
 
     /** Releases any number of messages, in as few commands as possible. */
     void release(List<M> unstarted, long now) {
+        if (!unstarted.isEmpty()) {
+            submitAll(unstarted, Settlement.release(), now);
+        }
+    }
+
+    /** Like {@link #release}, but the messages become ready only after the delay. */
+    void defer(List<M> unstarted, long delayNanos, long now) {
+        submitAll(unstarted, new Settlement(Settlement.Kind.RELEASE, Duration.ofNanos(delayNanos), null), now);
+    }
+
+    private void submitAll(List<M> unstarted, Settlement settlement, long now) {
         List<M> batch = new ArrayList<>();
         for (M message : unstarted) {
             if (!batch.isEmpty() && !fits(batch, message, 1)) {
-                submit(batch, Settlement.release(), now);
+                submit(batch, settlement, now);
                 batch = new ArrayList<>();
             }
             batch.add(message);
         }
         if (!batch.isEmpty()) {
-            submit(batch, Settlement.release(), now);
+            submit(batch, settlement, now);
         }
     }
 
@@ -218,6 +232,13 @@ final class Settlements<M extends HeldMessage> {
             }
         }
         return pending;
+    }
+
+    /** Returns whether the outcome of a matching message is not known yet. */
+    boolean anyMatch(Predicate<M> filter) {
+        return gatheredAcks.stream().anyMatch(filter)
+                || Stream.concat(inFlight.stream(), retries.stream())
+                        .anyMatch(command -> command.messages.stream().anyMatch(filter));
     }
 
     boolean isAnyInFlight() {

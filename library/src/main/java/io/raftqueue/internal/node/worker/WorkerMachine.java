@@ -104,7 +104,7 @@ final class WorkerMachine<M extends HeldMessage> {
         this.prefetch = new Prefetch(options.prefetch(), batchSize);
         this.sizing = new RequestSizing(prefetch, batchSize);
         this.buffer = new InvocationBuffer<>(batchSize, fillNanos);
-        this.suspects = new Suspects<>(quarantine, buffer, tasks);
+        this.suspects = new Suspects<>(quarantine, buffer, tasks, settlements);
         this.requests = new LeaseRequests<>(prefetch, sizing, this::emit);
         this.acks = new AckPacing(prefetch, sizing, settlements);
     }
@@ -288,6 +288,8 @@ final class WorkerMachine<M extends HeldMessage> {
             }
             if (suspects.areLimited()) {
                 isolate(messages.subList(kept, messages.size()), now);
+            } else if (kept < messages.size()) {
+                defer(messages.subList(kept, messages.size()), now);
             }
         }
         advance(now);
@@ -348,8 +350,14 @@ final class WorkerMachine<M extends HeldMessage> {
         settlements.release(surplus, now);
     }
 
-    private boolean isRoundOver(long now) {
-        return requests.isEmpty() && settlements.messages() == 0 && suspects.held(now) == 0;
+    private void defer(List<M> refused, long now) {
+        if (isSequential()) {
+            awaitReturns(now);
+        }
+        settlements.release(suspects.defer(refused, now), now);
+        if (!refused.get(0).canBeDeferred()) {
+            requests.backOff(now);
+        }
     }
 
     void leaseFailed(LeaseRequest request, Failure failure, long now) {
@@ -451,7 +459,7 @@ final class WorkerMachine<M extends HeldMessage> {
             }
         }
         if (invocation.state == Invocation.State.OVERDUE) {
-            unsettled = duplicates.resolve(invocation, unsettled, acked, givenUp, buffer);
+            unsettled = duplicates.resolve(invocation, unsettled, acked, givenUp);
         }
         if (!abandoned && !unsettled.isEmpty()) {
             if (acked && !outcome.ordered()) {
@@ -552,9 +560,7 @@ final class WorkerMachine<M extends HeldMessage> {
         if (shedding && !settlements.isReturning() && requests.isEmpty()) {
             shedding = false;
         }
-        if (suspects.occupiesQuarantine() && isRoundOver(now)) {
-            suspects.leaveQuarantine();
-        }
+        suspects.update(now);
         acks.update(expectsAcks(), now);
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
@@ -600,7 +606,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Returns whether a handler may start the first invocation. If its lease may have expired, it is renewed first. */
     private boolean canStartFirst(long now) {
         Invocation<M> first = firstIntact(now);
-        if (first == null || shedding || buffer.ready(now) == 0) {
+        if (first == null || shedding || suspects.holdsHandlers() || buffer.ready(now) == 0) {
             return false;
         }
         if (!first.isLeaseOver(now)) {
@@ -641,11 +647,7 @@ final class WorkerMachine<M extends HeldMessage> {
         if (shedding
                 || acks.holdsRequests()
                 || requests.isBackingOff()
-                || (suspects.areLimited() && !isRoundOver(now))) {
-            return;
-        }
-        if (suspects.awaitsQuarantine()) {
-            requests.backOff(now);
+                || suspects.holdsRequests(freeSlots() > 0, now)) {
             return;
         }
         if (pausesWhenIdle && !hasWork() && settlements.messages() == 0) {
@@ -691,13 +693,13 @@ final class WorkerMachine<M extends HeldMessage> {
         if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
             prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
         }
-        if (buffer.size() > 0) { // perhaps a duplicate that is no longer held back
+        if (buffer.size() > 0) {
             extensions.ensureCheck(now);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
         delay = Math.min(delay, Math.min(acks.untilDue(now), prefetchCheck.remaining(now)));
         delay = Math.min(delay, Math.min(requests.untilDue(now), tasks.untilDue(now)));
-        delay = Math.min(delay, extensions.untilDue(now));
+        delay = Math.min(delay, Math.min(extensions.untilDue(now), suspects.untilDue(now)));
         wake.expire(now - LeaseExtensions.MAX_CHECK_INTERVAL_NANOS); // scheduling may have failed for lack of memory
         if (delay < wake.remaining(now) && wake.remaining(now) > 0) {
             wake.setNoLaterThan(now + delay);

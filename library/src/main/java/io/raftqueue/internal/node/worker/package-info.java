@@ -23,6 +23,7 @@
  *   <li>In any order of events, every leased message is settled or released, and no handler starts without a slot and a
  *       valid lease: {@code WorkerModelTest}.
  *   <li>The messages of a run start in order, and a message that kills its process dies alone: {@code RunsTest}.
+ *   <li>The suspects of one queue neither stall nor dead-letter the messages of another: {@code QuarantineTest}.
  *   <li>Quick handlers do not wait for the network, and slow ones hoard nothing: {@code PrefetchTest}.
  *   <li>A handler may close its worker, its queue or its node: {@code WorkerTest}.
  *   <li>Despite failures in the surrounding code, a handler's messages are settled according to its outcome, and its

@@ -33,6 +33,7 @@ final class ScriptedWorker {
         boolean settled;
         boolean returned;
         boolean ended;
+        boolean deferrable = true;
 
         private Message(long id, long leaseDeadline) {
             this.id = id;
@@ -97,6 +98,11 @@ final class ScriptedWorker {
         @Override
         public boolean hasEnded() {
             return ended;
+        }
+
+        @Override
+        public boolean canBeDeferred() {
+            return deferrable;
         }
 
         @Override

@@ -5,10 +5,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -197,6 +199,7 @@ final class SimulatedQueue {
     private final TreeMap<Long, Stored> ready = new TreeMap<>();
 
     private final Map<Long, TreeMap<Long, Stored>> groupsByNumber = new HashMap<>();
+    private final Set<Long> deferred = new HashSet<>();
     private final Map<Long, Stored> leased = new LinkedHashMap<>();
     private final Map<LeaseRequest, Consumer<List<Leased>>> waiting = new LinkedHashMap<>();
     private boolean expiryScheduled;
@@ -262,6 +265,14 @@ final class SimulatedQueue {
         serve();
     }
 
+    /** Leases all ready messages to processes that crash, this many times in a row. */
+    void expireAll(int times) {
+        for (int i = 0; i < times && hasReady(); i++) {
+            lease(new LeaseRequest(Integer.MAX_VALUE, 0, false, 1, false, 0), lost -> {});
+            runUntil(leased::isEmpty);
+        }
+    }
+
     int leased() {
         return leased.size();
     }
@@ -279,7 +290,7 @@ final class SimulatedQueue {
     }
 
     boolean isEmpty() {
-        return ready.isEmpty() && leased.isEmpty();
+        return ready.isEmpty() && leased.isEmpty() && deferred.isEmpty();
     }
 
     void lease(LeaseRequest request, Consumer<List<Leased>> respond) {
@@ -318,7 +329,7 @@ final class SimulatedQueue {
                 Map.Entry<Long, Stored> after = pipelined && next.group != null && run.size() < request.runLength
                         ? next.group.higherEntry(next.id)
                         : null;
-                follower = after == null ? null : after.getValue();
+                follower = after == null || deferred.contains(after.getKey()) ? null : after.getValue();
             }
             waiting.remove(request).accept(messages);
         }
@@ -362,22 +373,27 @@ final class SimulatedQueue {
 
     private void makeReady(Stored message) {
         leased.remove(message.id);
-        if (message.group == null) {
-            ready.put(message.id, message);
-        } else {
+        if (message.group != null) {
             unblock(message.group);
+        } else if (!deferred.contains(message.id)) {
+            ready.put(message.id, message);
         }
     }
 
     private void unblock(TreeMap<Long, Stored> group) {
         if (!group.isEmpty()
-                && !leased.containsKey(group.firstKey())
+                && !deferred.contains(group.firstKey())
                 && leased.keySet().stream().noneMatch(group::containsKey)) {
             ready.put(group.firstKey(), group.firstEntry().getValue());
         }
     }
 
     void settle(List<Leased> deliveries, Settlement.Kind kind) {
+        settle(deliveries, kind, null);
+    }
+
+    /** @param delay of a release */
+    void settle(List<Leased> deliveries, Settlement.Kind kind, @Nullable Duration delay) {
         List<Leased> returned = new ArrayList<>();
         for (Leased delivery : deliveries) {
             Stored message = delivery.stored;
@@ -396,6 +412,9 @@ final class SimulatedQueue {
             }
             returned.add(delivery);
             if (kind == Settlement.Kind.RELEASE) {
+                if (delay != null) {
+                    defer(message, delay);
+                }
                 release(message);
             } else {
                 message.current = null;
@@ -409,6 +428,16 @@ final class SimulatedQueue {
                     .forEach(later -> release(later.stored));
         }
         serve();
+    }
+
+    private void defer(Stored message, Duration delay) {
+        deferred.add(message.id);
+        ready.remove(message.id);
+        after(delay.toNanos(), () -> {
+            deferred.remove(message.id);
+            makeReady(message);
+            serve();
+        });
     }
 
     private void release(Stored message) {

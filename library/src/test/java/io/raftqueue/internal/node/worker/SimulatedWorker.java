@@ -218,10 +218,7 @@ final class SimulatedWorker {
 
     /** A healthy worker that has nothing to do asks for messages, whatever the other workers of its host do. */
     private void checkNotIdle() {
-        // Known limitation: after a suspect, a worker leases nothing while another queue's worker is in the quarantine.
-        boolean awaitsQuarantine = !host.quarantine.isFree();
         if (!isHealthy()
-                || awaitsQuarantine
                 || machine.state() != WorkerMachine.State.ACTIVE
                 || !running.isEmpty()
                 || !open.isEmpty()
@@ -234,27 +231,27 @@ final class SimulatedWorker {
         }
     }
 
-    /** A crash ends the handlers of all queues, so a host runs one last attempt of a suspect at a time. */
+    /** A crash ends the handlers of all queues, so a host runs the suspects of one worker, and a last attempt alone. */
     private void checkQuarantine() {
-        List<Leased> suspects = host.workers.stream()
-                .flatMap(SimulatedWorker::runningLastSuspects)
-                .toList();
-        check(suspects.size() <= 1, "suspects run together", suspects);
+        List<Leased> suspects = runningSuspects().toList();
+        for (SimulatedWorker other : host.workers) {
+            check(other == this || other.runningSuspects().findAny().isEmpty(), "two workers run suspects", suspects);
+        }
+        check(
+                suspects.size() <= 1 || suspects.stream().noneMatch(each -> each.isLastAttempt(queue.maxDeliveries)),
+                "a last attempt runs beside other suspects",
+                suspects);
     }
 
-    private Stream<Leased> runningLastSuspects() {
+    private Stream<Leased> runningSuspects() {
         return running.stream()
                 .filter(task -> task.invocation.state == Invocation.State.RUNNING)
-                .flatMap(task -> task.invocation.messages.stream()
-                        // After a single expiry, a slow handler keeps others waiting for one lease only.
-                        .filter(each ->
-                                each.expirations() > 1 || queue.now() - task.invocation.startedAt < each.leaseNanos()))
-                .filter(this::isLastSuspect);
+                .flatMap(task -> task.invocation.messages.stream())
+                .filter(this::isSuspect);
     }
 
-    private boolean isLastSuspect(Leased message) {
-        // Known limitation: a redelivery that has waited for an overdue handler starts without the quarantine.
-        return message.expirations() > 0 && message.isLastAttempt(queue.maxDeliveries) && !duplicates.contains(message);
+    private boolean isSuspect(Leased message) {
+        return message.expirations() > (message.isLastAttempt(queue.maxDeliveries) ? 0 : 1);
     }
 
     private long bufferedBytes() {
@@ -389,7 +386,7 @@ final class SimulatedWorker {
         travel(() -> {
             Failure failed = nextFailure();
             if (failed == null && !crashed) {
-                queue.settle(command.messages, command.settlement.kind());
+                queue.settle(command.messages, command.settlement.kind(), command.settlement.time());
                 travel(() -> {
                     command.messages.forEach(each -> each.ended = true);
                     report(now -> machine.settled(command, now));
@@ -448,7 +445,7 @@ final class SimulatedWorker {
         check(!invocation.messages.isEmpty() && invocation.messages.size() <= batchSize, "batch", invocation.messages);
         long bytes = invocation.messages.stream().mapToLong(Leased::size).sum();
         check(invocation.messages.size() == 1 || bytes <= MAX_BATCH_BYTES, "bytes of a batch", bytes);
-        if (invocation.messages.stream().anyMatch(this::isLastSuspect)) {
+        if (invocation.messages.stream().anyMatch(this::isSuspect)) {
             checkQuarantine();
         }
         for (Leased message : invocation.messages) {

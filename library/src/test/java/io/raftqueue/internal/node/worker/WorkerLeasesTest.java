@@ -113,15 +113,15 @@ class WorkerLeasesTest {
     }
 
     @Test
-    void anOverdueHandlerThatFailsIsFollowedByTheRedelivery() {
+    void anOverdueHandlerThatFailsReleasesTheRedelivery() {
         Task<Message> task = overdueHandler();
         List<Message> redelivery = worker.messages(1, 1);
         worker.receive(redelivery);
 
         worker.fail(task);
 
-        assertThat(worker.actions()).containsExactly("nack 1");
-        assertThat(task.invocation().messages).isEqualTo(redelivery);
+        assertThat(worker.actions()).containsExactly("nack 1", "release 1");
+        assertThat(worker.settlements.getLast().messages).isEqualTo(redelivery);
     }
 
     @Test

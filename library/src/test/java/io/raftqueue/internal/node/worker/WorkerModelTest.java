@@ -53,13 +53,18 @@ class WorkerModelTest {
             if (random.nextBoolean()) {
                 queues.add(new SimulatedQueue(first));
             }
-            // A crash then leaves last attempts in all queues at once, which compete for the quarantine.
+            // A crash then leaves suspects in all queues at once, which compete for the quarantine.
             boolean suspects = random.nextInt(6) == 0;
             for (SimulatedQueue queue : queues) {
                 queue.lease = Duration.ofSeconds(suspects ? 1 : oneOf(1, 1, 4, 30));
-                queue.maxDeliveries = suspects ? 2 : oneOf(0, 0, 2, 3, 20);
+                queue.maxDeliveries = suspects ? oneOf(2, 2, 4, 20) : oneOf(0, 0, 2, 3, 20);
                 queue.pipelined = random.nextBoolean();
                 queue.groups = oneOf(0, 0, 1, 5);
+            }
+            for (int i = 0; suspects && i < queues.size(); i++) {
+                sent[i] += 10;
+                queues.get(i).send(10, 100);
+                queues.get(i).expireAll(oneOf(0, 1, 2));
             }
             Host leaving = newHost();
             Host survivor = newHost();

@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How few messages a worker holds while one of them may crash its process, which costs each of them a delivery. */
 @Tag("deterministic")
 class WorkerSuspectsTest {
+    private static final Duration GRACE = Duration.ofNanos(Suspects.GRACE_NANOS);
+
     private final Quarantine quarantine = new Quarantine();
 
     private ScriptedWorker worker(int concurrency, int batchSize) {
@@ -49,6 +51,7 @@ class WorkerSuspectsTest {
         ScriptedWorker worker = worker(8, 1);
         worker.receive(worker.suspects(1, 8, 2));
         assertThat(worker.actions()).containsExactly("release 3 4 5 6 7 8");
+        worker.pass(GRACE);
         assertThat(worker.queuedTasks).isEmpty();
 
         worker.confirm();
@@ -60,6 +63,7 @@ class WorkerSuspectsTest {
     void theNextRoundBeginsWhenAllSuspectsAreSettled() {
         ScriptedWorker worker = worker(8, 1);
         worker.receive(worker.suspects(1, 2, 2));
+        worker.pass(GRACE);
         Task<Message> first = worker.startTask();
         Task<Message> second = worker.startTask();
 
@@ -73,21 +77,44 @@ class WorkerSuspectsTest {
     }
 
     @Test
-    void suspectsThatAreAlreadyHeldCountTowardsTheLimit() {
+    void onlyTheFirstRoundWaitsForOtherWorkersToDeferTheirSuspects() {
         ScriptedWorker worker = worker(8, 1);
-        worker.receive(worker.messages(1, 1), worker.suspects(2, 2, 1));
-        worker.startTask();
+        worker.receive(worker.suspects(1, 1, 2));
+        worker.pass(GRACE.minusNanos(1));
+        assertThat(worker.queuedTasks).isEmpty();
+        worker.pass(Duration.ofNanos(1));
+        worker.succeed(worker.startTask());
+        worker.confirm();
 
-        worker.receive(worker.suspects(3, 5, 2));
+        worker.receive(worker.suspects(2, 2, 2));
 
-        assertThat(worker.actions()).containsExactly("release 4 5");
+        assertThat(handled(worker.startTask())).containsExactly(2L);
     }
 
     @Test
-    void aRepeatedSuspectOnItsLastAttemptStaysAloneHoweverLongItRuns() {
+    void aSlowSuspectIsJoinedByOtherMessagesButNotBySuspects() {
         ScriptedWorker worker = worker(8, 1);
         worker.maxDeliveries = 3;
         worker.receive(worker.suspects(1, 1, 2));
+        worker.pass(GRACE);
+        worker.startTask();
+        worker.pass(LEASE.minus(GRACE).minusNanos(1));
+        assertThat(worker.requests).isEmpty();
+        worker.pass(ofSeconds(1));
+
+        worker.receive(worker.suspects(2, 2, 2));
+        worker.receive(worker.messages(3, 3));
+
+        assertThat(worker.actions()).containsExactly("release 2");
+        assertThat(handled(worker.startTask())).containsExactly(3L);
+    }
+
+    /** The next suspect would be deferred, and later messages would overtake it. */
+    @Test
+    void aSingleHandlerPrefetchesNothingBesideASlowSuspect() {
+        var worker = new ScriptedWorker(WorkerOptions.of(1).prefetch(10), 1);
+        worker.receive(worker.suspects(1, 1, 2));
+        worker.pass(GRACE);
         worker.startTask();
 
         worker.pass(LEASE.multipliedBy(2));
@@ -103,6 +130,7 @@ class WorkerSuspectsTest {
 
         worker.replaceMachine(List.of());
         other.receive(other.suspects(2, 2, 4));
+        other.pass(GRACE);
 
         assertThat(handled(other.startTask())).containsExactly(2L);
     }
@@ -131,23 +159,57 @@ class WorkerSuspectsTest {
     }
 
     @Test
-    void theWorkersOfAProcessTakeTurnsWithSuspectsThatMustBeAlone() {
+    void theWorkersOfAProcessTakeTurnsWithSuspects() {
         ScriptedWorker first = worker(8, 1);
         ScriptedWorker second = worker(8, 1);
-        first.receive(first.suspects(1, 1, 4));
+        first.receive(first.suspects(1, 1, 2));
+        first.pass(GRACE);
         Task<Message> task = first.startTask();
 
-        second.receive(second.suspects(2, 2, 4));
-        assertThat(second.actions()).containsExactly("release 2");
+        second.receive(second.suspects(2, 2, 1), second.suspects(3, 3, 2), second.suspects(4, 4, 1));
+        assertThat(second.actions()).containsExactly("release 3", "release 4");
+        assertThat(second.settlements)
+                .extracting(command -> command.settlement.time())
+                .containsExactly(ofSeconds(1), null);
         second.confirm();
-        second.pass(ofSeconds(1));
-        assertThat(second.requests).isEmpty();
+        assertThat(handled(second.startTask())).containsExactly(2L);
 
         first.succeed(task);
         first.confirm();
-        second.pass(ofMillis(200));
-        second.receive(second.suspects(2, 2, 4));
-        assertThat(handled(second.startTask())).containsExactly(2L);
+        second.receive(second.suspects(3, 3, 2));
+        second.pass(GRACE);
+        assertThat(handled(second.startTask())).containsExactly(3L);
+    }
+
+    @Test
+    void theDelayOfDeferredSuspectsDoublesUpToOneLease() {
+        ScriptedWorker first = worker(8, 1);
+        ScriptedWorker second = worker(1, 1);
+        first.receive(first.suspects(1, 1, 2));
+
+        for (int seconds : new int[] {1, 1, 2, 3, 3}) {
+            second.receive(second.suspects(2, 2, 2));
+            assertThat(second.settlements.element().settlement.time()).isEqualTo(ofSeconds(seconds));
+            second.confirm();
+            second.pass(ofSeconds(seconds));
+        }
+    }
+
+    @Test
+    void aWorkerBacksOffIfItsClusterCannotDeferASuspect() {
+        ScriptedWorker first = worker(8, 1);
+        ScriptedWorker second = worker(8, 1);
+        first.receive(first.suspects(1, 1, 2));
+        List<Message> suspects = second.suspects(2, 2, 2);
+        suspects.get(0).deferrable = false;
+
+        second.receive(suspects);
+        second.confirm();
+        second.pass(ofMillis(199));
+        assertThat(second.requests).isEmpty();
+        second.pass(ofMillis(1));
+
+        assertThat(second.requests).hasSize(1);
     }
 
     @Test
@@ -160,6 +222,7 @@ class WorkerSuspectsTest {
         worker.receive(worker.messages(2, 2));
         assertThat(worker.actions()).containsExactly("release 2");
         worker.confirm();
+        worker.pass(GRACE);
 
         assertThat(handled(worker.startTask())).containsExactly(1L);
     }
@@ -169,6 +232,7 @@ class WorkerSuspectsTest {
         var worker = new ScriptedWorker(WorkerOptions.of(1), 64, ofSeconds(1), quarantine);
 
         worker.receive(worker.suspects(1, 1, 2));
+        worker.pass(GRACE);
 
         assertThat(handled(worker.startTask())).containsExactly(1L);
     }
