@@ -14,7 +14,6 @@ import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
 import io.raftqueue.internal.node.worker.Settlements.Command;
-import io.raftqueue.internal.node.worker.WorkerMachine.Outcome;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.text.TimeText;
@@ -289,10 +288,13 @@ final class HandlingWorker<T> implements Worker {
             CompletableFuture<List<LeasedDelivery<T>>> attempt) {
         Calls.whenDone(attempt, (stale, failure) -> {
             if (failure == null) {
+                List<LeasedDelivery<T>> own = stale.isEmpty()
+                        ? stale
+                        : stale.stream().filter(command.messages::contains).toList();
                 try {
-                    stale.stream().filter(command.messages::contains).forEach(each -> logStale(each, command));
+                    own.forEach(each -> logStale(each, command));
                 } finally {
-                    reportTo(origin, (machine, now) -> machine.settled(command, now));
+                    reportTo(origin, (machine, now) -> machine.settled(command, own, now));
                 }
                 return;
             }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,21 @@ final class Invocation<M extends HeldMessage> {
             }
         }
         return false;
+    }
+
+    /** Returns whether it has a later message in the run of one of these, which are keyed by their run's end. */
+    boolean continuesAny(Map<Long, M> earlier) {
+        for (M message : messages) {
+            M before = earlier.get(message.runEnd());
+            if (before != null && before.id() < message.id()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    M last() {
+        return messages.get(messages.size() - 1);
     }
 
     /** Returns whether the handler has nacked or released one of its messages. */

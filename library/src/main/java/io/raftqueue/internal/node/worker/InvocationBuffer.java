@@ -4,8 +4,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,9 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
 
     /** The invocations that have started and have followers. */
     private final Set<Invocation<M>> started = new LinkedHashSet<>();
+
+    /** The invocations whose followers wait for the outcome of their last message. */
+    private final Map<M, Invocation<M>> unconfirmed = new LinkedHashMap<>();
 
     private int followers;
     private long bytes;
@@ -93,6 +98,33 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
             followers--;
             invocations.addFirst(next);
         }
+    }
+
+    /** Like {@link #onSucceeded}, but only once {@link #onSettled} reports the invocation's last message. */
+    void awaitSettlement(Invocation<M> invocation) {
+        unconfirmed.put(invocation.last(), invocation);
+    }
+
+    void onSettled(List<M> messages) {
+        for (int i = 0; i < messages.size() && !unconfirmed.isEmpty(); i++) {
+            Invocation<M> invocation = unconfirmed.remove(messages.get(i));
+            if (invocation != null) {
+                onSucceeded(invocation);
+            }
+        }
+    }
+
+    boolean awaitsSettlement() {
+        return !unconfirmed.isEmpty();
+    }
+
+    /** Removes the messages that are behind these in their runs, and returns them. */
+    List<M> removeAfter(List<M> stale, boolean sequential) {
+        Map<Long, M> firstByRun = new LinkedHashMap<>();
+        stale.stream().filter(each -> each.runEnd() != 0).forEach(each -> firstByRun.putIfAbsent(each.runEnd(), each));
+        return firstByRun.isEmpty()
+                ? List.of()
+                : remove(0, sequential, invocation -> invocation.continuesAny(firstByRun));
     }
 
     /** Removes the followers of a started invocation, and returns their messages. */

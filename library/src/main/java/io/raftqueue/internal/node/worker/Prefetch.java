@@ -35,6 +35,9 @@ final class Prefetch {
 
     private static final long MIN_PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** After a handler that took this many round trips, one more costs little. */
+    private static final int ROUND_TRIPS_OF_A_SLOW_HANDLER = 8;
+
     private final int configured;
     private final int batchSize;
 
@@ -104,6 +107,11 @@ final class Prefetch {
     /** Returns whether a round trip is noticeable, and takes much longer than a handler. */
     boolean isNetworkBound() {
         return roundTripNanos() > Math.max(TimeUnit.MILLISECONDS.toNanos(1), 2 * handlingNanos);
+    }
+
+    /** Returns whether a handler took so long that its run should wait for the response to its ack. */
+    boolean isSlow(long nanos) {
+        return nanos >= Math.max(MIN_HORIZON_NANOS, ROUND_TRIPS_OF_A_SLOW_HANDLER * roundTripNanos());
     }
 
     private boolean hasLowDeliveryLimit() {

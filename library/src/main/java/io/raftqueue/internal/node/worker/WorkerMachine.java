@@ -374,17 +374,23 @@ final class WorkerMachine<M extends HeldMessage> {
         advance(now);
     }
 
-    void settled(Settlements.Command<M> command, long now) {
+    /** @param stale the messages that were not settled. Somebody else may have returned them, with the rest of their runs */
+    void settled(Settlements.Command<M> command, List<M> stale, long now) {
         long roundTrip = settlements.succeeded(command, now);
         if (roundTrip >= 0) {
             prefetch.onRoundTrip(roundTrip);
         }
+        if (!stale.isEmpty() && !command.returnsMessages()) {
+            release(buffer.removeAfter(stale, isSequential()), now);
+        }
+        buffer.onSettled(command.messages);
         advance(now);
     }
 
     /** Returns whether the command will be retried. */
     boolean settleFailed(Settlements.Command<M> command, Failure failure, long now) {
         boolean retried = settlements.failed(command, failure, now);
+        buffer.onSettled(retried ? List.of() : command.messages);
         advance(now);
         return retried;
     }
@@ -425,16 +431,6 @@ final class WorkerMachine<M extends HeldMessage> {
         return invocation;
     }
 
-    /**
-     * What a handler left behind.
-     *
-     * @param settlement what to do with the unsettled messages
-     * @param submitted the settlements that the handler submitted, whose outcome will be reported
-     * @param ordered whether the settlement must be submitted by the handler's thread, to follow its other calls
-     */
-    record Outcome<M extends HeldMessage>(
-            Settlement settlement, List<M> unsettled, List<Settlements.Command<M>> submitted, boolean ordered) {}
-
     /** Returns the next invocation to execute on the same thread, or null if the task has ended. */
     @Nullable
     Invocation<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
@@ -448,7 +444,7 @@ final class WorkerMachine<M extends HeldMessage> {
         List<M> givenUp = new ArrayList<>(0);
         List<M> unsettled = outcome.unsettled();
         if (acked && !invocation.isAnyReturned()) {
-            buffer.onSucceeded(invocation);
+            continueRun(invocation, unsettled, now);
         } else {
             unsettled = acked && !abandoned ? invocation.withoutOvertaking(unsettled, givenUp) : unsettled;
             givenUp.addAll(buffer.onFailed(invocation));
@@ -476,6 +472,18 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         advance(now);
         return next;
+    }
+
+    /** Only the response to an ack shows that the run was returned from elsewhere, so a slow handler's followers wait for it. */
+    private void continueRun(Invocation<M> succeeded, List<M> unsettled, long now) {
+        if (succeeded.next != null
+                && succeeded.state == Invocation.State.RUNNING
+                && prefetch.isSlow(now - succeeded.startedAt)
+                && (unsettled.contains(succeeded.last()) || settlements.anyMatch(succeeded.last()::equals))) {
+            buffer.awaitSettlement(succeeded);
+        } else {
+            buffer.onSucceeded(succeeded);
+        }
     }
 
     // The timer
@@ -606,7 +614,8 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Returns whether a handler may start the first invocation. If its lease may have expired, it is renewed first. */
     private boolean canStartFirst(long now) {
         Invocation<M> first = firstIntact(now);
-        if (first == null || shedding || suspects.holdsHandlers() || buffer.ready(now) == 0) {
+        boolean heldBack = shedding || suspects.holdsHandlers() || (isSequential() && buffer.awaitsSettlement());
+        if (first == null || heldBack || buffer.ready(now) == 0) {
             return false;
         }
         if (!first.isLeaseOver(now)) {

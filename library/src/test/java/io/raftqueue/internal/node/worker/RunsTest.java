@@ -93,6 +93,24 @@ class RunsTest {
         assertThat(worker.startedIds).containsExactly(1L, 1L, 2L, 3L);
     }
 
+    /** A quick handler goes on for a round trip, until the ack comes back stale. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 3000000, 0", "1, 4, 50000, 0", "0, 1, 50000, 0", "1, 1, 1200, 2", "1, 4, 5000, 1"})
+    void aReleaseFromElsewhereStopsTheRun(int groups, int concurrency, int handlingMicros, int maxOvertaking) {
+        queue.groups = groups;
+        queue.send(50, 100);
+        var worker = new SimulatedWorker(queue, WorkerOptions.of(concurrency).prefetch(200), 1, Duration.ZERO);
+        worker.latency = () -> 1_000_000;
+        worker.handlingNanos = message -> handlingMicros * 1_000L;
+        queue.runUntil(() -> worker.running() == 1);
+
+        queue.revoke(0);
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.startedIds.lastIndexOf(1L) - 1).isLessThanOrEqualTo(maxOvertaking);
+        assertThat(queue.acked).isEqualTo(50);
+    }
+
     @Test
     void aHotGroupKeepsNoOtherGroupWaiting() {
         queue.groups = 1;

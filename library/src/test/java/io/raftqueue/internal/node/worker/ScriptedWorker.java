@@ -231,7 +231,7 @@ final class ScriptedWorker {
         List<Message> unsettled = task.invocation().messages.stream()
                 .filter(message -> !message.settled)
                 .toList();
-        var outcome = new WorkerMachine.Outcome<>(settlement, unsettled, submitted, false);
+        var outcome = new Outcome<>(settlement, unsettled, submitted, false);
         report(time -> machine.handlerReturned(task, outcome, time));
     }
 
@@ -240,7 +240,7 @@ final class ScriptedWorker {
         while (!settlements.isEmpty()) {
             Settlements.Command<Message> command = settlements.remove();
             command.messages.forEach(message -> message.ended = true);
-            report(time -> machine.settled(command, time));
+            report(time -> machine.settled(command, List.of(), time));
         }
     }
 

@@ -40,6 +40,9 @@ final class SimulatedQueue {
         /** Whether a handler has succeeded with it or rejected it, so that the messages behind it may start. */
         boolean succeeded;
 
+        /** Whether one of its deliveries was revoked. A handler may then get it while another still has it. */
+        boolean revoked;
+
         int deliveries;
         int expirations;
         long expiresAt;
@@ -66,6 +69,12 @@ final class SimulatedQueue {
         boolean ended;
         boolean started;
         boolean returned;
+
+        /** Whether somebody else has returned it, or an earlier message of its run, to the queue. */
+        boolean revoked;
+
+        /** Whether its worker had to learn of that before it could start. */
+        boolean knownRevoked;
 
         /** Called when the queue lets the lease expire. */
         Runnable onExpired = () -> {};
@@ -105,6 +114,20 @@ final class SimulatedQueue {
             return runEnd() != 0
                     && earlier.runEnd() != 0
                     && (hasGroup() ? runEnd() == earlier.runEnd() : !earlier.hasGroup());
+        }
+
+        private void revoke() {
+            revoked = true;
+            stored.revoked = true;
+        }
+
+        boolean mayRunTwice() {
+            return stored.revoked;
+        }
+
+        /** Returns the later messages of its run. */
+        List<Leased> later() {
+            return run.stream().filter(each -> each.id() > id()).toList();
         }
 
         /** Returns whether the queue has given the message to nobody else since. */
@@ -270,6 +293,16 @@ final class SimulatedQueue {
         for (int i = 0; i < times && hasReady(); i++) {
             lease(new LeaseRequest(Integer.MAX_VALUE, 0, false, 1, false, 0), lost -> {});
             runUntil(leased::isEmpty);
+        }
+    }
+
+    /** Releases a leased message, as an operator does, and with it the rest of its run. */
+    void revoke(int position) {
+        if (!leased.isEmpty()) {
+            Leased delivery = List.copyOf(leased.values()).get(position % leased.size()).current;
+            delivery.revoke();
+            delivery.later().stream().filter(Leased::isCurrent).forEach(Leased::revoke);
+            settle(List.of(delivery), Settlement.Kind.RELEASE);
         }
     }
 

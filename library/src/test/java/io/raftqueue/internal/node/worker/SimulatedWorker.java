@@ -32,6 +32,9 @@ final class SimulatedWorker {
     /** Longer than any backoff of a worker whose commands succeed. */
     private static final long MAX_IDLE_NANOS = Duration.ofSeconds(3).toNanos();
 
+    /** Whatever the round trip is, a run goes on after such a handler only when its ack is confirmed. */
+    private static final long SLOW_HANDLER_NANOS = Duration.ofSeconds(4).toNanos();
+
     /** What the workers of one node or client share. */
     static final class Host {
         final Quarantine quarantine = new Quarantine();
@@ -386,10 +389,18 @@ final class SimulatedWorker {
         travel(() -> {
             Failure failed = nextFailure();
             if (failed == null && !crashed) {
+                List<Leased> stale = command.messages.stream()
+                        .filter(each -> !each.isCurrent())
+                        .toList();
                 queue.settle(command.messages, command.settlement.kind(), command.settlement.time());
                 travel(() -> {
                     command.messages.forEach(each -> each.ended = true);
-                    report(now -> machine.settled(command, now));
+                    report(now -> {
+                        if (command.settlement.kind() == Settlement.Kind.ACK) {
+                            stale.forEach(SimulatedWorker::expectEndOfRun);
+                        }
+                        machine.settled(command, stale, now);
+                    });
                 });
             } else {
                 travel(() -> report(now -> {
@@ -399,6 +410,12 @@ final class SimulatedWorker {
                 }));
             }
         });
+    }
+
+    private static void expectEndOfRun(Leased delivery) {
+        if (delivery.revoked) {
+            delivery.later().forEach(later -> later.knownRevoked = true);
+        }
     }
 
     private void extend(List<Leased> messages, long nanos) {
@@ -450,9 +467,13 @@ final class SimulatedWorker {
         }
         for (Leased message : invocation.messages) {
             check(!message.started && !message.settled, "started twice, or after its release", message);
-            check(message.isCurrent(), "started after its redelivery", message);
-            check(!overdueIds.contains(message.id()), "started beside its overdue handler", message);
-            check(message.isNextInGroup(invocation.messages), "started out of order", message);
+            check(!message.knownRevoked, "started although its run was returned", message);
+            check(message.revoked || message.isCurrent(), "started after its redelivery", message);
+            check(
+                    message.mayRunTwice() || !overdueIds.contains(message.id()),
+                    "started beside its overdue handler",
+                    message);
+            check(message.revoked || message.isNextInGroup(invocation.messages), "started out of order", message);
             check(message.isNextInRun(invocation.messages), "started ahead of its run", message);
             message.started = true;
             unstarted.remove(message);
@@ -470,6 +491,9 @@ final class SimulatedWorker {
 
     private void finish(Task<Leased> task, Invocation<Leased> invocation, Ending end) {
         running.remove(task);
+        if (queue.now() - invocation.startedAt >= SLOW_HANDLER_NANOS) {
+            invocation.messages.forEach(SimulatedWorker::expectEndOfRun);
+        }
         if (invocation.state != Invocation.State.RUNNING) {
             invocation.messages.forEach(each -> overdueIds.remove(each.id()));
         }
@@ -507,7 +531,7 @@ final class SimulatedWorker {
                     .values()
                     .forEach(together -> together.forEach(each -> owed.put(each, together)));
         }
-        var outcome = new WorkerMachine.Outcome<>(
+        var outcome = new Outcome<>(
                 end == Ending.THROWS ? Settlement.nack("failed") : Settlement.ack(),
                 unsettled,
                 submitted,

@@ -109,11 +109,12 @@ class WorkerModelTest {
 
         private void act(Host host, int queue) {
             SimulatedWorker worker = host.workers.get(queue);
-            switch (random.nextInt(12)) {
+            switch (random.nextInt(13)) {
                 case 0 -> worker.report(worker.machine::pause);
                 case 1, 2, 3 -> worker.report(worker.machine::resume);
                 case 4 -> worker.report(now -> worker.machine.resize(oneOf(1, 2, 8, 20), now));
                 case 5 -> worker.report(worker.machine::tick);
+                case 6 -> queues.get(queue).revoke(oneOf(0, 0, 1, 7));
                 default -> {
                     for (int parts = oneOf(1, 1, 3); parts > 0; parts--) {
                         int count = oneOf(1, 1, 1, 5, 5, 40, 100);
