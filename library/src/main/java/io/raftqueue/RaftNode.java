@@ -40,7 +40,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
 
     /**
      * Starts a single node for tests, with a temporary directory and a free loopback port. {@link #close()} deletes the
-     * directory.
+     * directory. {@link io.raftqueue.testing.TestClock} advances its time.
      */
     static RaftNode temporary() {
         return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")), Transport.DIRECT);

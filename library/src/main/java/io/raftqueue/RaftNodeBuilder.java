@@ -14,6 +14,7 @@ import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.time.SkippingClock;
 import io.raftqueue.jmx.NodeBeans;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,6 +64,7 @@ public final class RaftNodeBuilder {
     private @Nullable String group;
     private @Nullable Tracing tracing;
     private boolean deleteOnClose;
+    private Clock clock = Clock.SYSTEM;
     private IntSupplier freePorts = LoopbackPorts::ephemeral;
     private final List<NodeListener> listeners = new ArrayList<>();
 
@@ -355,7 +357,7 @@ public final class RaftNodeBuilder {
                     .transport(transport)
                     .directory(Files.createTempDirectory(parent, "raftqueue-"))
                     .standalone()
-                    .deleteOnClose()
+                    .forTests()
                     .start();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create a temporary directory: " + Causes.message(e), e);
@@ -368,8 +370,9 @@ public final class RaftNodeBuilder {
         return this;
     }
 
-    private RaftNodeBuilder deleteOnClose() {
+    private RaftNodeBuilder forTests() {
         deleteOnClose = true;
+        clock = new SkippingClock();
         return this;
     }
 
@@ -402,7 +405,7 @@ public final class RaftNodeBuilder {
                 return MemberNode.start(
                         options,
                         new TransportChoice(transport, StackSource.inGroup(stack, group)),
-                        electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
+                        new Timing(clock, electionTimeout == null ? Timing.DEFAULT.electionTimeout() : electionTimeout),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
             } catch (UncheckedIOException e) {
                 // Another socket can take a free port while the node opens its log.

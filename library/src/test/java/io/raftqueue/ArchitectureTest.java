@@ -345,7 +345,16 @@ class ArchitectureTest {
                         INTERNAL + "text..",
                         INTERNAL + "tls..",
                         "org.slf4j.."),
-                rule("io.raftqueue.testing..", API, PLATFORM, INTERNAL + "text..", INTERNAL + "node.."),
+                rule(
+                        "io.raftqueue.testing..",
+                        API,
+                        PLATFORM,
+                        TIME,
+                        REPLICA + ".runtime..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "member..",
+                        INTERNAL + "text..",
+                        INTERNAL + "node.."),
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),
                 rule(
                         "io.raftqueue.jmx..",

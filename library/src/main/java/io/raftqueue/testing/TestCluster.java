@@ -1,13 +1,18 @@
 package io.raftqueue.testing;
 
+import io.raftqueue.NodeOptions;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.Transport;
-import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.time.SkippingClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -37,7 +42,8 @@ public final class TestCluster implements AutoCloseable {
     private final Transport transport;
     private final Path directory;
     private final List<String> members;
-    private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
+    private final Map<Integer, MemberNode> running = new ConcurrentSkipListMap<>();
+    private final SkippingClock clock = new SkippingClock();
 
     private TestCluster(Path directory, List<String> members, Transport transport) {
         this.transport = transport;
@@ -97,7 +103,7 @@ public final class TestCluster implements AutoCloseable {
     /** Returns the number of the leader. Blocks until there is one, so a majority must be running. */
     public int leader() throws InterruptedException {
         while (true) {
-            for (Map.Entry<Integer, RaftNode> each : running.entrySet()) {
+            for (Map.Entry<Integer, MemberNode> each : running.entrySet()) {
                 if (each.getValue().status().role() == Role.LEADER) {
                     return each.getKey();
                 }
@@ -113,7 +119,7 @@ public final class TestCluster implements AutoCloseable {
     public void kill(int number) {
         RaftNode node = node(number);
         running.remove(number);
-        ((ReplicatedNode) node).crash();
+        ((MemberNode) node).crash();
     }
 
     /** Restarts a killed node with its address and data, and returns it. Queue handles must be obtained again. */
@@ -122,17 +128,43 @@ public final class TestCluster implements AutoCloseable {
             throw new IllegalStateException("node " + number + " cannot be started: "
                     + (running.containsKey(number) ? "it is running" : "the nodes are 1 to " + members.size()));
         }
-        RaftNode node = RaftNode.builder()
-                .transport(transport)
-                .id(id(number))
-                .members(members.toArray(String[]::new))
-                .directory(directory.resolve(id(number)))
-                .diskWatermarkBytes(0)
-                .fsync(false)
-                .jmx(false)
-                .start();
+        RaftNode.builder().members(members.toArray(String[]::new)); // refuses too many members
+        MemberNode node = MemberNode.start(
+                options(number),
+                new TransportChoice(transport, null),
+                new Timing(clock, Timing.DEFAULT.electionTimeout()),
+                HeapBudget.ofThisProcess());
         running.put(number, node);
         return node;
+    }
+
+    /** The builder's defaults, without a disk watermark and fsync. The builder itself accepts no clock. */
+    private NodeOptions options(int number) {
+        String member = members.get(number - 1);
+        return new NodeOptions(
+                id(number),
+                directory.resolve(id(number)),
+                new NodeOptions.Begin.Members(members),
+                member.substring(member.indexOf('=') + 1),
+                null,
+                "",
+                Duration.ofSeconds(10),
+                1 << 20,
+                16 << 20,
+                0,
+                false,
+                false,
+                List.of(),
+                null);
+    }
+
+    /**
+     * Returns the clock that all nodes share, also after a restart.
+     *
+     * @since 0.5.0
+     */
+    public TestClock clock() {
+        return new TestClock(clock, () -> List.copyOf(running.values()));
     }
 
     /**

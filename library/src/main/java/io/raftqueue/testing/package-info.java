@@ -1,4 +1,4 @@
-/** Test support for applications that use the library: {@link io.raftqueue.testing.TestCluster} and {@link io.raftqueue.testing.TestDelivery}. Not for production. */
+/** Test support for applications that use the library: {@link io.raftqueue.testing.TestCluster}, {@link io.raftqueue.testing.TestClock} and {@link io.raftqueue.testing.TestDelivery}. Not for production. */
 @NullMarked
 package io.raftqueue.testing;
 

@@ -41,6 +41,14 @@ final class ClusterTime {
         last = Math.max(last, anchorTime + Math.max(0, now - anchorNanos) / 1_000_000);
     }
 
+    /** Leader only. */
+    void skipTo(long time, long now) {
+        if (time > last) {
+            last = time;
+            anchor(now);
+        }
+    }
+
     long last() {
         return last;
     }

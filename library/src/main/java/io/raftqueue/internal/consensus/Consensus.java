@@ -90,11 +90,18 @@ public final class Consensus {
         start(null, now);
     }
 
-    /** Advances cluster time if this server is the leader. No other method advances it, whatever time it is passed. */
+    /** Advances cluster time if this server is the leader. No event advances it, whatever time it is passed. */
     public void advanceClock(long now) {
         server.now = now;
         if (server.leadership != null) {
             server.leadership.advanceClock();
+        }
+    }
+
+    /** Moves cluster time forward to this time if this server is the leader, for the tests of applications. */
+    public void skipClockTo(long time) {
+        if (server.leadership != null) {
+            server.time.skipTo(time, server.now);
         }
     }
 

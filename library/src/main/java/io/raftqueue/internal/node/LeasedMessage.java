@@ -64,7 +64,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         this.leases = leases;
         this.fetched = fetched;
         this.lease = Objects.requireNonNull(fetched.lease(), "it was taken, not leased");
-        this.leaseDeadline = lease.endsNanos();
+        this.leaseDeadline = lease.endsNanos() + leases.clock().skippedNanos();
     }
 
     @Override
@@ -208,7 +208,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public Duration leaseRemaining() {
-        return Duration.ofNanos(Math.max(0, leaseDeadline - leases.clock().nanoTime()));
+        return Duration.ofNanos(Math.max(0, leaseDeadline - leases.clock().leaseNanoTime()));
     }
 
     private void settle(Settlement settlement) {

@@ -177,7 +177,7 @@ final class Leases<T> implements WorkSource<T> {
      * deliveries, which were skipped.
      */
     CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
-        long submittedAt = node.clock.nanoTime();
+        long submittedAt = node.clock.leaseNanoTime();
         CompletableFuture<Result> result = submit(
                 batch.get(0).fetched.queueUid(),
                 batch.stream().map(LeasedMessage::deliveryId).toList(),
@@ -286,7 +286,7 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     private CompletableFuture<?> extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
-        long submittedAt = node.clock.nanoTime();
+        long submittedAt = node.clock.leaseNanoTime();
         Settlement settlement = Settlement.extend(Duration.ofNanos(leaseNanos));
         return settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement)
                 .whenComplete((positions, failure) -> {

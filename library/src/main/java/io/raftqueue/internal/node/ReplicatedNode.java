@@ -187,6 +187,20 @@ public abstract class ReplicatedNode
         traces.enableByDefault(tracing);
     }
 
+    public Clock clock() {
+        return clock;
+    }
+
+    /** See {@link Workers#areIdle}. */
+    public boolean areWorkersIdle() {
+        return workers.areIdle();
+    }
+
+    /** See {@link Workers#onTimeSkipped}. */
+    public void onTimeSkipped() {
+        workers.onTimeSkipped();
+    }
+
     /** Runs {@code action} during {@link #close()}, after the workers have drained and before the backend closes. */
     public void whenClosed(Runnable action) {
         whenClosed.add(action);

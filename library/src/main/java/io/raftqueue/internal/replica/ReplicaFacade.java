@@ -195,6 +195,17 @@ public final class ReplicaFacade {
         });
     }
 
+    /**
+     * Moves the cluster wall clock forward to this time if this member leads. Returns whether it has applied an entry of that
+     * time, and all that was due.
+     */
+    public boolean skipTimeTo(long millis) {
+        if (core.ready() && !core.consensus.isNoOpDue()) {
+            core.consensus.skipClockTo(millis - core.state().wallClockOffset());
+        }
+        return core.state().time() >= millis && core.state().findDueQueue(millis) == null;
+    }
+
     public void requestJoin(String raftAddress) {
         core.membership.requestJoin(raftAddress, core.now());
     }

@@ -18,6 +18,16 @@ public interface Clock {
     /** Returns the monotonic time, in nanoseconds from an arbitrary origin. */
     long nanoTime();
 
+    /** Returns the time that an application's test has skipped. It passes for leases and handlers, but not for timeouts. */
+    default long skippedNanos() {
+        return 0;
+    }
+
+    /** Returns the monotonic time by which leases and handlers are measured. */
+    default long leaseNanoTime() {
+        return nanoTime() + skippedNanos();
+    }
+
     /** Returns the wall clock time, which may jump. */
     Instant instant();
 

@@ -117,7 +117,7 @@ final class HandlingWorker<T> implements Worker {
         List<Effect<LeasedDelivery<T>>> effects;
         synchronized (lock) {
             try {
-                result = event.apply(machine, clock.nanoTime());
+                result = event.apply(machine, clock.leaseNanoTime());
                 effects = machine.takeEffects();
             } catch (VirtualMachineError e) {
                 workers.supervisor.report(e);
@@ -169,14 +169,13 @@ final class HandlingWorker<T> implements Worker {
         } else if (effect instanceof Effect.Cancel<LeasedDelivery<T>> cancel) {
             cancel(cancel.request());
         } else if (effect instanceof Effect.Extend<LeasedDelivery<T>> extend) {
-            long submittedAt = clock.nanoTime();
+            long submittedAt = clock.leaseNanoTime();
             Calls.whenDone(
                     Calls.start(() -> queue.extend(extend.messages(), extend.nanos())),
                     (done, failure) ->
                             reportTo(origin, (machine, now) -> machine.extended(failure == null, submittedAt, now)));
         } else if (effect instanceof Effect.Wake<LeasedDelivery<T>> wake) {
-            var unused =
-                    workers.timer.schedule(() -> report(WorkerMachine::tick), wake.delayNanos(), TimeUnit.NANOSECONDS);
+            var unused = workers.timer.schedule(this::tick, wake.delayNanos(), TimeUnit.NANOSECONDS);
         } else if (effect instanceof Effect.Overdue<LeasedDelivery<T>> overdue) {
             onOverdue(overdue.task(), overdue.invocation());
         } else if (effect instanceof Effect.Abandon<LeasedDelivery<T>> abandon) {
@@ -576,6 +575,17 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
+    void tick() {
+        report(WorkerMachine::tick);
+    }
+
+    boolean isIdle() {
+        boolean backlog = queue.hasReadyMessages();
+        synchronized (lock) {
+            return machine.holdsNothing() && !(backlog && machine.state() == WorkerMachine.State.ACTIVE);
+        }
+    }
+
     @Override
     public int running() {
         synchronized (lock) {
@@ -622,7 +632,7 @@ final class HandlingWorker<T> implements Worker {
     private void onStop(boolean backlog, long now) {
         synchronized (lock) {
             if (!machine.isClosed()) {
-                stoppedAt = now;
+                stoppedAt = clock.nanoTime();
             }
             machine.stop(backlog, now);
         }

@@ -141,6 +141,10 @@ final class WorkerMachine<M extends HeldMessage> {
                 && tasks.running().stream().allMatch(exempt);
     }
 
+    boolean holdsNothing() {
+        return !hasWork() && settlements.messages() == 0;
+    }
+
     boolean isClosed() {
         return state.compareTo(State.DRAINING) >= 0;
     }
@@ -659,7 +663,7 @@ final class WorkerMachine<M extends HeldMessage> {
                 || suspects.holdsRequests(freeSlots() > 0, now)) {
             return;
         }
-        if (pausesWhenIdle && !hasWork() && settlements.messages() == 0) {
+        if (pausesWhenIdle && holdsNothing()) {
             // An earlier request may have missed a message that the last ack unblocked.
             if (requests.isEmpty()) {
                 idleCheck =

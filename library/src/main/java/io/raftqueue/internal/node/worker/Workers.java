@@ -93,6 +93,16 @@ public final class Workers {
         owners.keySet().forEach(HandlingWorker::restart);
     }
 
+    /** Returns whether no worker holds a message, or is about to lease one according to local state. */
+    public boolean areIdle() {
+        return owners.keySet().stream().allMatch(HandlingWorker::isIdle);
+    }
+
+    /** Lets the workers do what is due after a test has advanced the clock. Their timers run in real time. */
+    public void onTimeSkipped() {
+        owners.keySet().forEach(HandlingWorker::tick);
+    }
+
     /** Called when the worker is closed and its last handler has returned. */
     void remove(HandlingWorker<?> worker) {
         owners.remove(worker);

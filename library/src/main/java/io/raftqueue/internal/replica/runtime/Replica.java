@@ -5,6 +5,7 @@ import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.ClusterMember;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A member of the cluster that serves queue calls from its own copy of the state. */
 public interface Replica extends QueueBackend, ClusterMember {
@@ -15,6 +16,11 @@ public interface Replica extends QueueBackend, ClusterMember {
      */
     static Replica start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
         return new RunningReplica(options, transport, timing, heap);
+    }
+
+    /** See {@link io.raftqueue.internal.replica.ReplicaFacade#skipTimeTo}. A replica whose clock a test controls has no need for it. */
+    default CompletableFuture<Boolean> skipTimeTo(long millis) {
+        throw new UnsupportedOperationException("skipTimeTo");
     }
 
     @Override

@@ -324,6 +324,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         return read(core::encodeState);
     }
 
+    @Override
+    public CompletableFuture<Boolean> skipTimeTo(long millis) {
+        return read(() -> core.skipTimeTo(millis));
+    }
+
     /** Reads on the Raft thread what only that thread may read. */
     private <T> CompletableFuture<T> read(Supplier<T> reading) {
         long now = clock.nanoTime();
