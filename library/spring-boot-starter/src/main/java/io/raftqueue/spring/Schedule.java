@@ -2,6 +2,7 @@ package io.raftqueue.spring;
 
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -16,6 +17,7 @@ import org.springframework.scheduling.support.CronExpression;
 final class Schedule {
     private final CronExpression cron;
     private final ZoneId zone;
+    private final boolean hasRelativeDays;
     private final boolean coversAllHours;
 
     /** @throws IllegalArgumentException if the expression or the zone is invalid */
@@ -30,6 +32,7 @@ final class Schedule {
         } catch (DateTimeException e) {
             throw new IllegalArgumentException("zone cannot be \"" + zone + "\": use an ID such as Europe/Berlin", e);
         }
+        this.hasRelativeDays = expression.chars().anyMatch(symbol -> "LW#".indexOf(symbol) >= 0);
         LocalDateTime sample = nextLocal(LocalDateTime.of(2000, 1, 1, 0, 0));
         this.coversAllHours = IntStream.range(0, 24)
                 .mapToObj(sample::withHour)
@@ -79,6 +82,16 @@ final class Schedule {
         LocalDateTime next = cron.next(after.withNano(0));
         if (next == null) {
             throw new IllegalArgumentException("cron cannot be \"" + cron + "\": it matches no date");
+        }
+        if (hasRelativeDays) {
+            // Spring finds "1W" from a Saturday or on the Monday, but skips it from the Sunday between. So try each
+            // day.
+            for (LocalDate day = after.toLocalDate().plusDays(1);
+                    day.isBefore(next.toLocalDate());
+                    day = day.plusDays(1)) {
+                LocalDateTime found = cron.next(day.atStartOfDay().minusNanos(1));
+                next = found != null && found.isBefore(next) ? found : next;
+            }
         }
         return next;
     }

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which ticks a job has, and which of them are sent, in controlled time. */
 class ScheduleTest {
@@ -29,6 +30,7 @@ class ScheduleTest {
             so does a macro                   | @hourly         | America/New_York    | 2030-11-03T01:00-04:00 2030-11-03T01:00-05:00 2030-11-03T02:00-05:00
             a day without midnight            | @daily          | America/Havana      | 2019-03-09T00:00-05:00 2019-03-10T01:00-04:00 2019-03-11T00:00-04:00
             a change by half an hour          | 0 15 2 * * *    | Australia/Lord_Howe | 2019-10-05T02:15+10:30 2019-10-06T02:30+11:00 2019-10-07T02:15+11:00
+            a first weekday after a weekend   | 0 0 0 1W * *    | UTC                 | 2027-04-01T00:00Z 2027-05-03T00:00Z 2027-06-01T00:00Z
             more than a year apart            | 0 0 0 29 2 *    | UTC                 | 2028-02-29T00:00Z 2032-02-29T00:00Z 2036-02-29T00:00Z
             """)
     void ticksFollowEachOther(String name, String cron, String zone, String times) {
@@ -44,6 +46,20 @@ class ScheduleTest {
                         Math.max(600, Duration.between(time, tick).toSeconds() / 20));
             }
             assertThat(schedule.next(tick.minusNanos(1))).isEqualTo(tick);
+        }
+    }
+
+    /** The timer asks every few seconds, so it would miss a tick that only some starting points find. */
+    @ParameterizedTest
+    @ValueSource(strings = {"1W * *", "15W * *", "31W * *", "LW * *", "L-3 * *", "* * 5L", "* * MON#1", "* * FRI#5"})
+    void theNextTickDoesNotDependOnTheStart(String days) {
+        var schedule = new Schedule("0 0 6 " + days, "UTC");
+        Instant expected = NOON;
+        for (Instant time = NOON;
+                time.isBefore(NOON.plus(Duration.ofDays(220)));
+                time = time.plus(Duration.ofDays(1))) {
+            expected = expected.isAfter(time) ? expected : schedule.next(expected);
+            assertThat(schedule.next(time)).as("after %s", time).isEqualTo(expected);
         }
     }
 
