@@ -8,6 +8,7 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.spi.FailureScope;
 import io.raftqueue.internal.text.ErrorText;
 import java.lang.reflect.InvocationTargetException;
@@ -18,8 +19,10 @@ import java.lang.reflect.WildcardType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,12 +127,18 @@ record ListenerMethod(
     /** The messages of a batch have different traces, so the batch starts its own. */
     private void handleBatch(Deliveries<?> deliveries) throws Exception {
         List<Object> arguments = new ArrayList<>();
+        Set<Long> brokenRuns = new HashSet<>();
         for (Delivery<?> delivery : deliveries) {
+            long run = delivery instanceof HeldMessage held ? held.runInBatch() : 0;
+            if (run != 0 && brokenRuns.contains(run)) {
+                continue; // the nack has returned it to the queue
+            }
             try {
                 arguments.add(parameter.view().of(delivery));
             } catch (CodecException e) { // one poison message must not fail the others
                 LOG.warn("{} skips a message, which will be retried: {}", name, e.getMessage());
                 delivery.nack(ErrorText.of(e));
+                brokenRuns.add(run);
             }
         }
         if (!arguments.isEmpty()) {

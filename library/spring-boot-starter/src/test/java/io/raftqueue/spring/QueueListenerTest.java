@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
@@ -254,5 +255,38 @@ class QueueListenerTest {
                 .sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().group("g"));
 
         assertThat(application.getBean(Pipelined.class).received.take()).containsExactly("a", "b", "c");
+    }
+
+    static class OrderedBatches {
+        final List<Integer> received = new CopyOnWriteArrayList<>();
+
+        @QueueListener(value = "events", pipelined = true, concurrencyString = "${threads}")
+        void events(List<Order> orders) {
+            orders.forEach(order -> received.add(order.cents()));
+        }
+    }
+
+    /** The third message cannot be decoded. Without a group, only a single handler gets a run. */
+    @ParameterizedTest
+    @CsvSource({"account, 1", "account, 2", ", 1", ", 2"})
+    void aBatchLeavesOutTheRunBehindAnUndecodableMessage(String group, int threads) {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        var queue = node.queue("events", PayloadCodec.string());
+        queue.configure(settings -> settings.retryDelay(Duration.ZERO).maxDeliveries(4));
+        queue.sendAll(
+                List.of("{\"cents\":1}", "{\"cents\":2}", "?", "{\"cents\":4}", "{\"cents\":5}"),
+                each -> group == null ? SendOptions.none() : SendOptions.none().group(group));
+        queue.send("{\"cents\":6}", SendOptions.none().group("other"));
+
+        var application = applications.start(
+                List.of(OrderedBatches.class, StarterOnly.class),
+                beans -> beans.getBeanFactory().registerSingleton("node", node),
+                "threads=" + threads);
+
+        await().until(() -> node.queueStats("events").acked() == 5
+                && node.queueStats("events").dead() == 1);
+        assertThat(application.getBean(OrderedBatches.class).received)
+                .containsExactlyInAnyOrder(1, 2, 4, 5, 6)
+                .containsSubsequence(1, 2, 4, 5);
     }
 }

@@ -21,6 +21,14 @@ public interface HeldMessage {
     /** Identifies the messages of its response that must start in order: the id of the last of them, or 0 for none. */
     long runEnd();
 
+    /**
+     * Identifies the messages of its batch that a nack of an earlier one returns too, or is 0 for none. To the handler, the
+     * messages without a group are one run, however many responses filled the batch.
+     */
+    default long runInBatch() {
+        return runEnd() == 0 || hasGroup() ? runEnd() : -1;
+    }
+
     /** Whether it belongs to a message group. */
     boolean hasGroup();
 

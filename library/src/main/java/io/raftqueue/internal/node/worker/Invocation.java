@@ -124,8 +124,7 @@ final class Invocation<M extends HeldMessage> {
         Set<M> unsettled = new LinkedHashSet<>(candidates);
         Set<Long> brokenRuns = new HashSet<>();
         for (M message : messages) {
-            // To the handler, the messages without a group are one run, however many responses filled its batch.
-            long run = message.runEnd() == 0 || message.hasGroup() ? message.runEnd() : -1;
+            long run = message.runInBatch();
             if (run != 0 && message.isReturned()) {
                 brokenRuns.add(run);
             } else if (brokenRuns.contains(run) && unsettled.remove(message)) {
