@@ -52,7 +52,13 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** Whether this delivery is known to be settled or stale, so that no further command for it has any effect. */
     volatile boolean ended;
 
+    /** See {@link #onLateSuccess}. */
+    volatile boolean succeededLate;
+
     private volatile boolean returned;
+
+    /** See {@link #isLeftToWorker}. */
+    private volatile boolean managedByHandler;
 
     @GuardedBy("this")
     private @Nullable Message<T> message;
@@ -117,6 +123,17 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         if (!ended && (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE)) {
             returned = true;
         }
+    }
+
+    @Override
+    public boolean isLeftToWorker() {
+        return !managedByHandler && !settled;
+    }
+
+    @Override
+    public void onLateSuccess() {
+        // In a group, the next message would start beside the later delivery.
+        succeededLate = isLeftToWorker() && !hasGroup();
     }
 
     @Override
@@ -203,12 +220,17 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public String receipt() {
+        managedByHandler = true;
         return leases.receipt(fetched.queueUid(), deliveryId());
     }
 
     @Override
     public Duration leaseRemaining() {
-        return Duration.ofNanos(Math.max(0, leaseDeadline - leases.clock().leaseNanoTime()));
+        long nanos = leaseDeadline - leases.clock().leaseNanoTime();
+        if (nanos <= 0) {
+            managedByHandler = true;
+        }
+        return Duration.ofNanos(Math.max(0, nanos));
     }
 
     private void settle(Settlement settlement) {
@@ -258,6 +280,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public List<Long> ack(Consumer<Sends> sends) {
+        managedByHandler = true;
         return Calls.await(leases.ack(fetched.queueUid(), deliveryId(), sends).thenApply(ids -> {
             settled = true; // only on success: if a queue is full, the lease continues
             ended = true;
@@ -297,6 +320,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void extend(Duration time) {
+        managedByHandler = true;
         settle(Settlement.extend(time));
     }
 

@@ -15,6 +15,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.MessageBody;
@@ -153,7 +154,31 @@ final class Leases<T> implements WorkSource<T> {
     @Override
     public CompletableFuture<List<LeasedDelivery<T>>> settle(
             List<LeasedDelivery<T>> deliveries, Settlement settlement) {
-        return settleLeased(downcast(deliveries), settlement);
+        return settleLeased(downcast(deliveries), settlement).thenCompose(this::ackLateSuccesses);
+    }
+
+    /**
+     * Ends the messages whose handlers succeeded after they were redelivered, and returns the deliveries that remain stale.
+     * Otherwise a handler that always outlasts {@code maxRun} would run until its message is a dead letter.
+     */
+    private CompletableFuture<List<LeasedDelivery<T>>> ackLateSuccesses(List<LeasedDelivery<T>> stale) {
+        List<LeasedMessage<T>> late = stale.isEmpty()
+                ? List.of()
+                : downcast(stale).stream().filter(item -> item.succeededLate).toList();
+        if (late.isEmpty() || node.backend.formatLevel() < CommandCodec.LEVEL_8) {
+            return CompletableFuture.completedFuture(stale);
+        }
+        var ack = new DeliveryCommand.SettleAnyDelivery(
+                queue.name(),
+                late.get(0).queueUid(),
+                late.stream().map(LeasedMessage::deliveryId).toList(),
+                DeliveryCommand.SettleAnyDelivery.ACK);
+        return queue.propose(ack).thenApply(result -> {
+            List<LeasedDelivery<T>> remaining = new ArrayList<>(stale);
+            remaining.removeAll(late);
+            stale(result, late.size()).forEach(position -> remaining.add(late.get(position)));
+            return remaining;
+        });
     }
 
     private List<LeasedMessage<T>> downcast(List<LeasedDelivery<T>> deliveries) {

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
+import io.raftqueue.Handler;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
@@ -86,6 +89,63 @@ class WorkerTimingTest {
                     .untilAsserted(
                             () -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(600)));
         }
+    }
+
+    /** Lets a handler outlast {@code maxRun} and its lease, and go on when another consumer has its message. */
+    private Delivery<String> outlastLease(SendOptions options, Handler<String> rest) throws Exception {
+        queue.configure(settings -> settings.lease(ofSeconds(1)));
+        queue.send("slow", options);
+        try (Worker worker = queue.subscribe(WorkerOptions.of(1).prefetch(0).maxRun(ofMillis(250)), delivery -> {
+            started.complete(delivery);
+            finish.await();
+            rest.handle(delivery);
+        })) {
+            await().until(started::isDone);
+            clock.advanceToDeadlineIn(ofMillis(250));
+            worker.pause();
+            clock.advance(ofSeconds(2));
+            replica.advanceTime(ofSeconds(2));
+            Delivery<String> redelivery = queue.lease(Duration.ZERO);
+            assertThat(redelivery.deliveryCount()).isEqualTo(2);
+            finish.countDown();
+            return redelivery;
+        }
+    }
+
+    @Test
+    void aSuccessAfterMaxRunEndsAMessageThatWasRedelivered() throws Exception {
+        outlastLease(SendOptions.none(), delivery -> {});
+
+        assertThat(acked()).isEqualTo(1);
+    }
+
+    @Test
+    void aSuccessAfterMaxRunDoesNotUnblockAGroupBesideItsRedelivery() throws Exception {
+        Delivery<String> redelivery = outlastLease(SendOptions.none().group("g"), delivery -> {});
+
+        assertThat(acked()).isZero();
+        redelivery.ack();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ack", "sends", "extend", "receipt", "remaining"})
+    void aHandlerThatMayHaveGivenUpItsLostLeaseAcksNothing(String call) throws Exception {
+        Delivery<String> redelivery = outlastLease(SendOptions.none(), delivery -> {
+            try {
+                switch (call) {
+                    case "ack" -> delivery.ack();
+                    case "sends" -> delivery.ack(sends -> sends.send(queue, "next"));
+                    case "extend" -> delivery.extend(ofSeconds(5));
+                    case "receipt" -> assertThat(delivery.receipt()).isNotEmpty();
+                    default -> assertThat(delivery.leaseRemaining()).isZero();
+                }
+            } catch (StaleDeliveryException e) {
+                // The other consumer has it.
+            }
+        });
+
+        assertThat(acked()).isZero();
+        redelivery.ack();
     }
 
     @Test

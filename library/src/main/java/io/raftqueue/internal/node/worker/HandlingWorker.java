@@ -529,6 +529,12 @@ final class HandlingWorker<T> implements Worker {
             if (libraryThread || context.timedOut || task.invocation().state == Invocation.State.ABANDONED) {
                 boolean unused = Thread.interrupted();
             }
+            if (task.invocation().state == Invocation.State.OVERDUE
+                    && outcome.settlement().kind() == Settlement.Kind.ACK) {
+                task.invocation()
+                        .withoutOvertaking(outcome.unsettled(), new ArrayList<>())
+                        .forEach(LeasedDelivery::onLateSuccess);
+            }
             context.closing = false;
             context.timedOut = false;
             Invocation<LeasedDelivery<T>> next = machine.handlerReturned(task, outcome, now);

@@ -33,4 +33,13 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
 
     /** Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. */
     void onSubmitted(Settlement settlement);
+
+    /**
+     * Whether its handler has left the lease to the worker. One that has tried to settle or extend it, has taken its receipt or
+     * has seen it expire may return only because it knows that another consumer has the message.
+     */
+    boolean isLeftToWorker();
+
+    /** Records that its handler has succeeded after {@code maxRun}, so that the worker's ack also ends a later delivery. */
+    void onLateSuccess();
 }
