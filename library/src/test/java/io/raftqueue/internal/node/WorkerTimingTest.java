@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
+import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.StaleDeliveryException;
@@ -89,6 +90,32 @@ class WorkerTimingTest {
                     .untilAsserted(
                             () -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(600)));
         }
+    }
+
+    /** Sends a message, and lets its lease expire twice. */
+    private void sendSuspect(RaftQueue<String> to) throws InterruptedException {
+        to.send("suspect");
+        for (int crash = 0; crash < 2; crash++) {
+            assertThat(to.lease(Duration.ZERO)).isNotNull();
+            replica.advanceTime(ofSeconds(31));
+        }
+    }
+
+    @Test
+    void aSuspectIsDeferredWhileThatOfAnotherQueueRuns() throws Exception {
+        RaftQueue<String> videos = node.queue("videos", PayloadCodec.string());
+        sendSuspect(videos);
+        sendSuspect(queue);
+        videos.subscribe(1, delivery -> finish.await());
+        clock.advanceToDeadlineIn(ofMillis(250));
+        queue.send("new");
+
+        queue.subscribe(1, started::complete);
+
+        await().until(started::isDone);
+        assertThat(started.join().payload()).isEqualTo("new");
+        assertThat(queue.find(1).state()).isEqualTo(MessageState.DELAYED);
+        assertThat(queue.find(1).deliveryCount()).isEqualTo(2);
     }
 
     /** Lets a handler outlast {@code maxRun} and its lease, and go on when another consumer has its message. */
