@@ -3,10 +3,12 @@ package io.raftqueue.spring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftqueue.Delivery;
+import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
@@ -16,6 +18,8 @@ import java.time.InstantSource;
 import java.time.format.DateTimeParseException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -31,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * one cannot stop it.
  *
  * <p>Each instance also keeps a delayed message that announces its schedule. The holder follows all announced schedules,
- * so during a deployment the ticks do not depend on which instance gets the timer.
+ * so during a deployment the ticks do not depend on which instance gets the timer. Announcements and the timer name their
+ * owner, an application and its method, in a header, because the instances of an earlier release parse their payloads.
  */
 final class JobTimer {
     static final String QUEUE_SUFFIX = ".timer";
@@ -43,8 +48,14 @@ final class JobTimer {
     /** How long an announcement counts unless it is renewed. */
     static final Duration ANNOUNCEMENT = Duration.ofSeconds(30);
 
+    static final String TIMER = "timer";
+    static final String OWNER = "owner";
+
+    /** The header with which a {@link DisabledJob} marks the timer. */
+    static final String DISABLED = "disabled";
+
     private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
-    private static final String TIMER = "timer";
+
     private static final String NO_CURSOR = "start";
     private static final String INSTANCE = "instance-";
     private static final int MAX_INSTANCES = 1_000;
@@ -57,9 +68,18 @@ final class JobTimer {
     private final Schedule schedule;
     private final InstantSource clock;
     private final String announcement = INSTANCE + UUID.randomUUID();
+    private final String owner;
+    private final Instant createdAt;
+    private final Set<String> otherOwners = new HashSet<>();
     private boolean cursorWasAhead;
+    private boolean sawTimer;
 
-    JobTimer(QueueProvider provider, String queue, Schedule schedule, InstantSource clock) {
+    /** The id of the timer with which this instance has created the job, or 0. Its ticks count from {@link #createdAt}. */
+    private long firstTimer;
+
+    JobTimer(QueueProvider provider, String queue, Schedule schedule, InstantSource clock, String owner) {
+        this.owner = owner;
+        this.createdAt = clock.instant();
         this.runs = provider.queue(queue, TICKS);
         this.timers = provider.queue(queue + QUEUE_SUFFIX, PayloadCodec.string());
         this.schedule = schedule;
@@ -72,7 +92,9 @@ final class JobTimer {
 
     /** Announces this instance's schedule, and creates the timer if the job is new or an operator has removed it. */
     void renew() {
-        timers.send(schedule.toString(), SendOptions.none().name(announcement).delay(ANNOUNCEMENT));
+        timers.send(schedule.toString(), named(announcement).delay(ANNOUNCEMENT));
+        QueueStats stats = timers.node().queueStats(timers.name());
+        boolean hadTimer = sawTimer || (stats != null && stats.acked() > 0);
         // A name does not exclude a timer that is leased by now, so instances that start together also share a key. It
         // changes only when the timer that it stood for is known to be gone.
         long previous = 0;
@@ -80,6 +102,23 @@ final class JobTimer {
             previous = timers.send(
                     NO_CURSOR, SendOptions.none().name(TIMER).keepExisting(true).key("after-" + previous));
         }
+        if (!hadTimer) {
+            firstTimer = previous;
+        } else if (previous != 0) {
+            firstTimer = 0;
+            LOG.warn(
+                    "the timer of job {} was removed from queue {}, and starts anew: ticks since its last step are lost",
+                    runs.name(),
+                    timers.name());
+        }
+        if (!sawTimer) {
+            announcements(timers).forEach(this::checkOwner);
+        }
+        sawTimer = true;
+    }
+
+    private SendOptions named(String name) {
+        return SendOptions.none().name(name).header(OWNER, owner);
     }
 
     void withdraw() {
@@ -95,7 +134,7 @@ final class JobTimer {
         }
         Collection<Schedule> announced = announced();
         Instant now = clock.instant();
-        TimerPosition position = position(delivery.payload(), now);
+        TimerPosition position = position(delivery.message(), now);
         TimerStep step = position.step(announced, now);
         try {
             acknowledge(delivery, step, position.after(step, now));
@@ -110,7 +149,7 @@ final class JobTimer {
     }
 
     private void acknowledge(Delivery<String> timer, TimerStep step, TimerPosition reached) {
-        SendOptions next = SendOptions.none().name(TIMER).delay(step.delay().plusMillis(1)); // delays are rounded down
+        SendOptions next = named(TIMER).delay(step.delay().plusMillis(1)); // delays are rounded down
         timer.ack(sends -> {
             step.ticks().forEach(tick -> sends.send(runs, tick, RUN));
             sends.send(timers, reached.toString(), next);
@@ -119,22 +158,49 @@ final class JobTimer {
 
     private Collection<Schedule> announced() {
         Map<String, Schedule> schedules = new HashMap<>(Map.of(schedule.toString(), schedule));
-        for (MessageStatus<String> status : timers.inspect(Set.of(MessageState.DELAYED), 0, MAX_INSTANCES)) {
-            String name = status.message().name();
-            if (name != null && name.startsWith(INSTANCE)) {
-                try {
-                    schedules.computeIfAbsent(status.message().payload(), Schedule::parse);
-                } catch (IllegalArgumentException e) { // such as a zone that only a newer JDK knows
-                    LOG.warn("job {} ignores the schedule of another instance: {}", runs.name(), e.getMessage());
-                }
+        for (Message<String> other : announcements(timers)) {
+            checkOwner(other);
+            try {
+                schedules.computeIfAbsent(other.payload(), Schedule::parse);
+            } catch (IllegalArgumentException e) { // such as a zone that only a newer JDK knows
+                LOG.warn("job {} ignores the schedule of another instance: {}", runs.name(), e.getMessage());
             }
         }
         return schedules.values();
     }
 
-    private TimerPosition position(String payload, Instant now) {
+    /** Returns the announcements that have not lapsed. */
+    static List<Message<String>> announcements(RaftQueue<String> timers) {
+        return timers.inspect(Set.of(MessageState.DELAYED), 0, MAX_INSTANCES).stream()
+                .map(MessageStatus::message)
+                .filter(message -> message.name() != null && message.name().startsWith(INSTANCE))
+                .toList();
+    }
+
+    /** Only warns, because a deployment may also rename the application or the method. */
+    private void checkOwner(Message<String> announced) {
+        String other = announced.headers().getOrDefault(OWNER, owner);
+        if (!other.equals(owner) && otherOwners.add(other)) {
+            LOG.warn(
+                    "job {} is declared by {} and by {}, so each follows both schedules and takes runs from the other: unless"
+                            + " one replaces the other, give each a queue of its own",
+                    runs.name(),
+                    owner,
+                    other);
+        }
+    }
+
+    private TimerPosition position(Message<String> timer, Instant now) {
+        if (timer.payload().equals(NO_CURSOR)) {
+            return TimerPosition.startingAt(timer.id() == firstTimer && createdAt.isBefore(now) ? createdAt : now);
+        }
         try {
-            return payload.equals(NO_CURSOR) ? TimerPosition.startingAt(now) : TimerPosition.parse(payload);
+            TimerPosition position = TimerPosition.parse(timer.payload());
+            if (!timer.headers().containsKey(DISABLED) || !position.cursor().isBefore(now)) {
+                return position;
+            }
+            LOG.info("job {} was disabled, and skips the ticks since {}", runs.name(), position.cursor());
+            return new TimerPosition(now, position.gaps());
         } catch (DateTimeParseException e) {
             LOG.warn("the timer of job {} was overwritten, and starts anew: {}", runs.name(), e.getMessage());
             return TimerPosition.startingAt(now);

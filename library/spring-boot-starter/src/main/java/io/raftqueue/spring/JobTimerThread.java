@@ -51,6 +51,10 @@ final class JobTimerThread {
         if (lease != null) {
             lease.cancel(false);
         }
+        finish(thread);
+    }
+
+    static void finish(Thread thread) {
         try {
             thread.join(CLOSE.toMillis());
         } catch (InterruptedException e) {

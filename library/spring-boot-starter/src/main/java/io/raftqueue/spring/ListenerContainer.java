@@ -45,6 +45,7 @@ final class ListenerContainer
     private final Object lock = new Object();
 
     private volatile List<ListenerMethod> listeners = List.of();
+    private volatile List<DisabledJob> disabledJobs = List.of();
     private volatile boolean readyEventPublished;
 
     /** Spring Boot announces this after the ready event, but an application's multicaster may reorder the two. */
@@ -56,6 +57,10 @@ final class ListenerContainer
 
     @GuardedBy("lock")
     private final List<JobTimerThread> timers = new ArrayList<>();
+
+    /** Each ends the thread of a disabled job. */
+    @GuardedBy("lock")
+    private final List<Runnable> watchers = new ArrayList<>();
 
     @GuardedBy("lock")
     private final List<CompletableFuture<Void>> draining = new ArrayList<>();
@@ -85,6 +90,7 @@ final class ListenerContainer
     public void afterSingletonsInstantiated() {
         List<ListenerMethod> found = scanner.scan(); // validated even if they do not run in this instance
         listeners = enabled ? found : List.of();
+        disabledJobs = enabled ? scanner.disabledJobs() : List.of();
         configurer.onAnswered(this::subscribe);
     }
 
@@ -134,10 +140,15 @@ final class ListenerContainer
     /** Starts the listeners that may run and do not yet. */
     private void subscribe() {
         synchronized (lock) {
-            if (!running || !ready || closing || listeners.isEmpty()) {
+            if (!running || !ready || closing) {
                 return;
             }
-            if (keepAlive == null) {
+            if (watchers.isEmpty()) {
+                for (DisabledJob job : disabledJobs) {
+                    watchers.add(job.start());
+                }
+            }
+            if (keepAlive == null && !listeners.isEmpty()) {
                 keepAlive = keepJvmAlive();
             }
             for (ListenerMethod listener : listeners) {
@@ -172,6 +183,10 @@ final class ListenerContainer
         workers.clear();
         timers.forEach(timer -> drain("timer", timer::close));
         timers.clear();
+        for (Runnable watcher : watchers) {
+            drain("timer", watcher);
+        }
+        watchers.clear();
     }
 
     @GuardedBy("lock")

@@ -111,6 +111,10 @@ record ListenerMethod(
     }
 
     Worker subscribe() {
+        JobTimer job = timer;
+        if (job != null) {
+            return queue.subscribe(options, tick -> JobRuns.run(job.timers(), tick, () -> handle(tick)));
+        }
         return parameter.batch()
                 ? queue.subscribe(options, batchSize, linger, this::handleBatch)
                 : queue.subscribe(options, this::handle);

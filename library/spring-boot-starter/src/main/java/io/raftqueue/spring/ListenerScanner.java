@@ -4,6 +4,8 @@ import io.raftqueue.Backoff;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.spring.AnnotatedMethods.Found;
 import io.raftqueue.spring.ListenerMethod.Parameter;
 import io.raftqueue.spring.ListenerMethod.View;
@@ -39,12 +41,16 @@ final class ListenerScanner {
     private static final int DEFAULT_BATCH_SIZE = 100;
     private static final int MAX_BATCH_SIZE = 1_000;
 
+    /** The default {@code maxRun} of a job, which stands for none. */
+    private static final Duration UNLIMITED = Duration.ofDays(36_500);
+
     private final ConfigurableListableBeanFactory beans;
     private final QueueProvider provider;
     private final PayloadCodecFactory codecs;
     private final ObjectProvider<WorkerOptionsCustomizer> customizers;
     private final Observations observations;
     private final Duration drain;
+    private final List<DisabledJob> disabledJobs = new ArrayList<>();
 
     ListenerScanner(
             ConfigurableListableBeanFactory beans,
@@ -92,6 +98,11 @@ final class ListenerScanner {
         return listeners;
     }
 
+    /** Returns the jobs that {@link #scan} has left out. */
+    List<DisabledJob> disabledJobs() {
+        return List.copyOf(disabledJobs);
+    }
+
     private static void checkSharing(String queue, List<ListenerMethod> sharing) {
         List<String> names = sharing.stream().map(ListenerMethod::name).sorted().toList();
         if (sharing.size() > 1 && sharing.stream().anyMatch(listener -> listener.timer() != null)) {
@@ -115,7 +126,9 @@ final class ListenerScanner {
                 : parameter(found);
         require(!parameter.batch() && parameter.payloadType() == Instant.class, "its parameter is not an Instant");
         String cron = resolve(annotation.cron());
+        String owner = found.name() + " of " + resolve("${spring.application.name:application}");
         if (cron.equals(Scheduled.CRON_DISABLED)) {
+            addDisabled(found, annotation, owner);
             return Optional.empty();
         }
         var schedule = new Schedule(cron, attribute("zone", annotation.zone(), zone -> zone, "UTC"));
@@ -126,11 +139,34 @@ final class ListenerScanner {
                 invocable(found.method(), bean),
                 parameter,
                 queue,
-                options(queue.name(), 1, annotation.maxRun(), annotation.backoff()),
+                jobOptions(queue.name(), annotation),
                 1,
                 Duration.ZERO,
                 observations,
-                new JobTimer(provider, queue.name(), schedule, InstantSource.system())));
+                new JobTimer(provider, queue.name(), schedule, clock(), owner)));
+    }
+
+    private void addDisabled(Found found, QueueScheduled annotation, String owner) {
+        try {
+            String timers = resolve(annotation.value()) + JobTimer.QUEUE_SUFFIX;
+            disabledJobs.add(new DisabledJob(provider.queue(timers, PayloadCodec.string()), owner));
+        } catch (IllegalArgumentException | BeansException e) {
+            LOG.debug("{} is disabled, so it needs no valid queue", found, e);
+        }
+    }
+
+    /** A test may advance the clock of a temporary node. */
+    private InstantSource clock() {
+        return provider instanceof ReplicatedNode node ? node.clock()::instant : InstantSource.system();
+    }
+
+    /** A run that reached {@code maxRun} would be repeated beside itself. A customizer that interrupts it there needs a limit. */
+    private WorkerOptions jobOptions(String queue, QueueScheduled annotation) {
+        WorkerOptions standard = WorkerOptions.of(1);
+        WorkerOptions options = options(queue, standard.maxRun(UNLIMITED), annotation.maxRun(), annotation.backoff());
+        return options.interruptAtMaxRun() && options.maxRun().equals(UNLIMITED)
+                ? options.maxRun(standard.maxRun())
+                : options;
     }
 
     private ListenerMethod listener(Found found, Object bean, QueueListener annotation) {
@@ -144,7 +180,8 @@ final class ListenerScanner {
         RaftQueue<?> queue = annotation.pipelined() ? plain.pipelined() : plain;
         int concurrency = attribute(
                 "concurrencyString", annotation.concurrencyString(), Integer::valueOf, annotation.concurrency());
-        WorkerOptions options = options(queue.name(), concurrency, annotation.maxRun(), annotation.backoff());
+        WorkerOptions options =
+                options(queue.name(), WorkerOptions.of(concurrency), annotation.maxRun(), annotation.backoff());
         int batchSize = attribute("batchSize", annotation.batchSize(), Integer::valueOf, DEFAULT_BATCH_SIZE);
         require(
                 batchSize >= 1 && batchSize <= MAX_BATCH_SIZE,
@@ -193,8 +230,8 @@ final class ListenerScanner {
                 "it is @Async, so a message would be acknowledged before it is handled");
     }
 
-    private WorkerOptions options(String queue, int concurrency, String maxRun, String backoff) {
-        WorkerOptions options = WorkerOptions.of(concurrency).drain(drain);
+    private WorkerOptions options(String queue, WorkerOptions defaults, String maxRun, String backoff) {
+        WorkerOptions options = defaults.drain(drain);
         options = options.maxRun(attribute("maxRun", maxRun, DurationStyle::detectAndParse, options.maxRun()));
         Duration[] delays = attribute("backoff", backoff, ListenerScanner::durations, new Duration[0]);
         if (delays.length > 0) {

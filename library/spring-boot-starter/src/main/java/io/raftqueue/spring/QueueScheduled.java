@@ -32,14 +32,15 @@ public @interface QueueScheduled {
 
     /**
      * A {@linkplain org.springframework.scheduling.support.CronExpression cron expression} with six fields, a macro such
-     * as {@code @daily}, or {@code -} to disable the job.
+     * as {@code @daily}, or {@code -} to disable the job. The ticks of a job that is disabled in all its instances are not
+     * made up.
      */
     String cron();
 
     /** The time zone of the expression. Defaults to UTC rather than the JVM's zone, which may differ between instances. */
     String zone() default "";
 
-    /** See {@link QueueListener#maxRun()}. */
+    /** See {@link QueueListener#maxRun()}. By default a job has no limit, so a run that hangs holds up the later ones. */
     String maxRun() default "";
 
     /** See {@link QueueListener#backoff()}. */

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Instances share a job on a real node. The test sets their clocks, and decides who gets the timer when. */
 class JobTimerTest {
     private static final Instant NOON = Instant.parse("2030-01-10T12:00:00Z");
+    private static final String OWNER = "Billing.bill of shop";
     private static final RaftNode NODE = RaftNode.temporary();
 
     @RegisterExtension
@@ -43,7 +44,7 @@ class JobTimerTest {
     }
 
     private JobTimer start(String cron) {
-        var instance = new JobTimer(NODE, job, new Schedule(cron, "UTC"), () -> now);
+        var instance = new JobTimer(NODE, job, new Schedule(cron, "UTC"), () -> now, OWNER);
         instance.renew();
         return instance;
     }
@@ -107,7 +108,7 @@ class JobTimerTest {
                 new Class<?>[] {QueueProvider.class},
                 (proxy, method, arguments) -> overtaken);
 
-        new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now).renew();
+        new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now, OWNER).renew();
 
         assertThat(timers.inspect(EnumSet.allOf(MessageState.class), 0, 10))
                 .filteredOn(status -> "timer".equals(status.message().name()))
@@ -207,6 +208,7 @@ class JobTimerTest {
 
     @Test
     void aJobThatWasCreatedInTheFutureIsReportedAndAPurgeResumesIt() throws Exception {
+        now = NOON.plusSeconds(1_000_000);
         JobTimer instance = start("@hourly");
         warnings.collect();
         step(instance, 1_000_000);
@@ -219,6 +221,40 @@ class JobTimerTest {
         step(instance, 20);
         step(instance, 3_600);
         assertThat(sent()).containsExactly(3_600L);
+    }
+
+    @Test
+    void aPurgedTimerIsReported() throws Exception {
+        warnings.collect();
+        JobTimer instance = start("@hourly");
+        step(instance, 0);
+        instance.renew();
+        assertThat(warnings.lines).isEmpty();
+
+        timers.purge();
+        instance.renew();
+        assertThat(warnings.lines).singleElement().asString().contains("timer of job " + job + " was removed");
+
+        timers.purge();
+        start("@hourly");
+        assertThat(warnings.lines).hasSize(2);
+    }
+
+    @Test
+    void aJobIsDisabledOnlyByItsOwnerAndWhenNoInstanceRunsIt() throws Exception {
+        JobTimer instance = start("@hourly");
+        step(instance, 0);
+        assertThat(new DisabledJob(timers, OWNER).mark()).isFalse();
+        instance.withdraw();
+        assertThat(new DisabledJob(timers, "Cleaner.clean of archive").mark()).isFalse();
+        step(instance, 3_700);
+
+        assertThat(new DisabledJob(timers, OWNER).mark()).isTrue();
+        JobTimer enabled = start("@hourly");
+        step(enabled, 2 * 3_600 + 30);
+        step(enabled, 3 * 3_600);
+
+        assertThat(sent()).containsExactly(3_600L, 3 * 3_600L);
     }
 
     @Test

@@ -6,26 +6,41 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.testing.TestClock;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.Year;
+import java.time.ZoneOffset;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.ConfigurableApplicationContext;
 
-/** The annotation in an application, on the real clock. */
+/** The annotation in an application, on a real node. */
 @Tag("gate")
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds jobs by reflection
 class QueueScheduledTest {
@@ -33,6 +48,9 @@ class QueueScheduledTest {
 
     @RegisterExtension
     final Applications applications = new Applications();
+
+    @RegisterExtension
+    final Warnings warnings = new Warnings();
 
     static class Failing {
         final BlockingQueue<Instant> attempts = new LinkedBlockingQueue<>();
@@ -104,6 +122,147 @@ class QueueScheduledTest {
     void aDashDisablesAJob() {
         var application = applications.start(Plain.class, TEMPORARY, "job.cron=-");
         assertThat(application.getBean(QueueListeners.class).workers("plain")).isEmpty();
+    }
+
+    private ConfigurableApplicationContext startOn(RaftNode node, Class<?> job, String... properties) {
+        return applications.start(
+                List.of(job, StarterOnly.class),
+                beans -> {
+                    beans.getBeanFactory().registerSingleton("node", node);
+                    warnings.collect();
+                },
+                properties);
+    }
+
+    static class Nightly {
+        final BlockingQueue<Instant> started = new LinkedBlockingQueue<>();
+        final Semaphore finish = new Semaphore(0);
+
+        @QueueScheduled(value = "nightly", cron = "${job.cron}", maxRun = "${job.max-run:}")
+        void run(Instant tick) throws InterruptedException {
+            started.add(tick);
+            finish.acquire();
+        }
+    }
+
+    /** Returns a daily schedule whose next tick is half a day away. */
+    private static String inTwelveHours(TestClock clock) {
+        return "job.cron=0 0 "
+                + clock.instant().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";
+    }
+
+    @Test
+    void aJobFollowsTheClockOfATemporaryNode() throws Exception {
+        var application = applications.start(Nightly.class, TEMPORARY, "job.cron=@yearly");
+        TestClock clock = TestClock.of(application.getBean(RaftNode.class));
+        Nightly job = application.getBean(Nightly.class);
+        job.finish.release();
+        Instant newYear = Year.from(clock.instant().atZone(ZoneOffset.UTC))
+                .plusYears(1)
+                .atDay(1)
+                .atStartOfDay(ZoneOffset.UTC)
+                .toInstant();
+
+        clock.advance(Duration.between(clock.instant(), newYear).plusSeconds(1));
+
+        assertThat(job.started.take()).isEqualTo(newYear);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, P36500D", "true, PT1H"})
+    void aJobHasNoDefaultMaxRunUnlessItIsInterruptedThen(boolean interrupts, Duration maxRun) {
+        var options = new AtomicReference<WorkerOptions>();
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        QueueProvider recording = (QueueProvider) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {QueueProvider.class}, (provider, call, parameters) -> {
+                    Object result = call.invoke(node, parameters);
+                    return !(result instanceof RaftQueue<?> queue)
+                            ? result
+                            : Proxy.newProxyInstance(
+                                    getClass().getClassLoader(),
+                                    new Class<?>[] {RaftQueue.class},
+                                    (proxy, method, arguments) -> {
+                                        if (method.getName().equals("subscribe")) {
+                                            options.set((WorkerOptions) arguments[0]);
+                                        }
+                                        return method.invoke(queue, arguments);
+                                    });
+                });
+        applications.start(
+                List.of(Plain.class, StarterOnly.class),
+                beans -> {
+                    beans.getBeanFactory().registerSingleton("provider", recording);
+                    beans.registerBean(
+                            WorkerOptionsCustomizer.class, () -> (queue, given) -> given.interruptAtMaxRun(interrupts));
+                },
+                "job.cron=@yearly");
+
+        assertThat(options.get().maxRun()).isEqualTo(maxRun);
+    }
+
+    @Test
+    void aRunThatSucceedsAfterItsRedeliveryEndsItsTick() throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        TestClock clock = TestClock.of(node);
+        var runs = node.queue("nightly", JobTimer.TICKS);
+        runs.configure(settings -> settings.lease(Duration.ofMinutes(10)));
+        runs.send(Instant.EPOCH, SendOptions.none().group("runs"));
+        var application = startOn(node, Nightly.class, inTwelveHours(clock), "job.max-run=1m");
+        Nightly job = application.getBean(Nightly.class);
+        Worker worker =
+                application.getBean(QueueListeners.class).workers("nightly").get(0);
+        job.started.take();
+        clock.advance(Duration.ofMinutes(11));
+        Delivery<Instant> elsewhere = runs.lease();
+
+        job.finish.release(2);
+        await().until(() -> worker.running() == 0);
+        elsewhere.nack(Duration.ZERO);
+
+        await().until(() -> node.queueStats("nightly").acked() == 1);
+        assertThat(job.started).isEmpty();
+    }
+
+    @Test
+    void aJobThatIsEnabledAgainMakesUpNoTick() throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        TestClock clock = TestClock.of(node);
+        String daily = inTwelveHours(clock);
+        try (var enabled = startOn(node, Plain.class, daily)) {
+            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
+        }
+        startOn(node, Plain.class, "job.cron=-").close();
+        clock.advance(Duration.ofDays(1));
+
+        Instant enabledAt = clock.instant();
+        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
+        awaitTimerAt(node, enabledAt);
+        assertThat(node.queueStats("plain")).isNull();
+
+        clock.advance(Duration.ofDays(1));
+        job.runs.acquire();
+    }
+
+    private static void awaitTimerAt(RaftNode node, Instant time) {
+        await().until(() -> {
+            MessageStatus<String> timer =
+                    node.queue("plain.timer", PayloadCodec.string()).find("timer");
+            return timer != null
+                    && timer.state() == MessageState.DELAYED
+                    && !TimerPosition.parse(timer.message().payload()).cursor().isBefore(time);
+        });
+    }
+
+    @Test
+    void applicationsThatShareAJobNameAreReported() {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        startOn(node, Plain.class, "job.cron=@yearly", "spring.application.name=shop");
+        awaitTimerAt(node, Instant.EPOCH);
+
+        startOn(node, Plain.class, "job.cron=@monthly", "spring.application.name=archive");
+
+        await().untilAsserted(() -> assertThat(warnings.lines)
+                .anySatisfy(line -> assertThat(line).contains("job plain", "of shop", "of archive")));
     }
 
     static Stream<Arguments> mistakes() {

@@ -164,7 +164,8 @@ final class StarterRecorder {
 
     /** Lets a new instance of the job, whose clock shows this time, handle the timer once. */
     static void step(QueueProvider queues, String time) throws InterruptedException {
-        var timer = new JobTimer(queues, JOB, new Schedule(CRON, ZONE), InstantSource.fixed(at(time)));
+        var timer = new JobTimer(
+                queues, JOB, new Schedule(CRON, ZONE), InstantSource.fixed(at(time)), "Billing.bill of application");
         timer.renew();
         long id = timer.timers().find("timer").message().id();
         timer.timers().release(id);
