@@ -33,13 +33,6 @@ final class LeaseExtensions<M extends HeldMessage> {
         check.setNoLaterThan(now + interval - Math.floorMod(now, interval));
     }
 
-    /** Schedules an early check, unless one is scheduled. */
-    void ensureCheck(long now) {
-        if (!check.isSet()) {
-            check.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
-        }
-    }
-
     /** Returns whether a check is due, which is then no longer scheduled. */
     boolean pollCheck(long now) {
         return check.expire(now);

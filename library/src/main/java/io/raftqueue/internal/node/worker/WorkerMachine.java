@@ -706,9 +706,6 @@ final class WorkerMachine<M extends HeldMessage> {
         if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
             prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
         }
-        if (buffer.size() > 0) {
-            extensions.ensureCheck(now);
-        }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
         delay = Math.min(delay, Math.min(acks.untilDue(now), prefetchCheck.remaining(now)));
         delay = Math.min(delay, Math.min(requests.untilDue(now), tasks.untilDue(now)));
