@@ -13,6 +13,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -106,6 +107,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     @Override
     public boolean isAckUrgent() {
         return hasGroup() || leases.isBounded();
+    }
+
+    @Override
+    public @Nullable String tenant() {
+        return fetched.body() == null ? null : fetched.body().headers().get(ReservedHeaders.TENANT);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
+import org.jspecify.annotations.Nullable;
+
 /** What {@link WorkerMachine} knows about a leased message. */
 public interface HeldMessage {
 
@@ -31,6 +33,11 @@ public interface HeldMessage {
 
     /** Whether it belongs to a message group. */
     boolean hasGroup();
+
+    /** The name of its tenant, or null. */
+    default @Nullable String tenant() {
+        return null;
+    }
 
     /** The full length of its lease. */
     long leaseNanos();

@@ -114,6 +114,11 @@ final class Prefetch {
         return nanos >= Math.max(MIN_HORIZON_NANOS, ROUND_TRIPS_OF_A_SLOW_HANDLER * roundTripNanos());
     }
 
+    /** Returns whether a handler takes far longer than the usual one, and than the worker leases ahead. */
+    boolean isOutlier(long nanos) {
+        return nanos > Math.max(2 * horizonNanos(), 4 * handlingNanos);
+    }
+
     private boolean hasLowDeliveryLimit() {
         return Setting.isLowDeliveryLimit(maxDeliveries);
     }

@@ -81,6 +81,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private final LeaseExtensions<M> extensions = new LeaseExtensions<>(this::emit);
     private final LeaseRequests<M> requests;
     private final AckPacing acks;
+    private final SlowTenants<M> tenants;
 
     /** Whether handlers are held back until messages have been returned; see {@link #shed} and {@link #release}. */
     private boolean shedding;
@@ -107,6 +108,7 @@ final class WorkerMachine<M extends HeldMessage> {
         this.suspects = new Suspects<>(quarantine, buffer, tasks, settlements);
         this.requests = new LeaseRequests<>(prefetch, sizing, this::emit);
         this.acks = new AckPacing(prefetch, sizing, settlements);
+        this.tenants = new SlowTenants<>(prefetch, tasks);
     }
 
     // Queries
@@ -441,6 +443,7 @@ final class WorkerMachine<M extends HeldMessage> {
         Invocation<M> invocation = task.invocation();
         boolean abandoned = invocation.state == Invocation.State.ABANDONED;
         boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;
+        tenants.onHandled(invocation, now);
         prefetch.onHandled(invocation, now - invocation.startedAt);
         for (int i = 0; i < outcome.submitted().size(); i++) {
             settlements.adopt(outcome.submitted().get(i), abandoned);
@@ -631,15 +634,16 @@ final class WorkerMachine<M extends HeldMessage> {
         return false;
     }
 
-    /** Returns the first invocation, after releasing those that would overtake a stale message of their run. */
+    /** Returns the first invocation, after releasing those behind a stale message of their run, or beyond a tenant's share. */
     private @Nullable Invocation<M> firstIntact(long now) {
         for (Invocation<M> first = buffer.first(); first != null; first = buffer.first()) {
-            if (!first.hasStaleMessageOfRun()) {
+            Predicate<Invocation<M>> unfit =
+                    first.hasStaleMessageOfRun() ? first::equals : tenants.surplus(first, concurrency);
+            if (unfit == null) {
                 return first;
             }
-            Invocation<M> broken = first;
             prefetch.restart();
-            release(buffer.remove(0, isSequential(), invocation -> invocation == broken), now);
+            release(buffer.remove(0, isSequential(), unfit), now);
         }
         return null;
     }
@@ -671,6 +675,7 @@ final class WorkerMachine<M extends HeldMessage> {
             }
             return;
         }
+        tenants.limitPrefetch(now);
         int window = prefetch.window(concurrency, buffer, now);
         int slots = concurrency - tasks.running().size() - buffer.size();
         int forSlots =

@@ -29,6 +29,7 @@ final class ScriptedWorker {
         int expirations;
         long runEnd;
         boolean grouped;
+        String tenant;
         long leaseDeadline;
         boolean settled;
         boolean returned;
@@ -73,6 +74,11 @@ final class ScriptedWorker {
         @Override
         public boolean hasGroup() {
             return grouped;
+        }
+
+        @Override
+        public String tenant() {
+            return tenant;
         }
 
         @Override

@@ -1,0 +1,98 @@
+package io.raftqueue.internal.node.worker;
+
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link WorkerMachine} that keeps automatic prefetching from defeating fairness. The queue gives tenants equal
+ * numbers of leases. Those of a slow tenant all end up in handlers, while most of the others only wait in the buffer.
+ *
+ * <p>So nothing is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
+ * the handlers for one tenant, unless its last handler was quick.
+ *
+ * @param <M> the message type
+ */
+final class SlowTenants<M extends HeldMessage> {
+    private static final int MAX_REMEMBERED = 1_024;
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private final Prefetch prefetch;
+    private final HandlerTasks<M> tasks;
+
+    /** The tenants whose last handler was quick, in the order in which they were first seen. */
+    private final Set<String> quick = new LinkedHashSet<>();
+
+    private final Deadline nextCheck = new Deadline();
+
+    /** Bridges the time from the end of a slow handler until the tenant's next one proves slow. */
+    private final Deadline prefetchPause = new Deadline();
+
+    SlowTenants(Prefetch prefetch, HandlerTasks<M> tasks) {
+        this.prefetch = prefetch;
+        this.tasks = tasks;
+    }
+
+    private static @Nullable String tenant(Invocation<?> invocation) {
+        return invocation.messages.get(0).tenant();
+    }
+
+    void onHandled(Invocation<M> invocation, long now) {
+        String tenant = tenant(invocation);
+        if (tenant != null && prefetch.isOutlier(now - invocation.startedAt)) {
+            quick.remove(tenant);
+            pausePrefetch(now);
+        } else if (tenant != null && quick.add(tenant) && quick.size() > MAX_REMEMBERED) {
+            Iterator<String> oldest = quick.iterator();
+            oldest.next();
+            oldest.remove();
+        }
+    }
+
+    /** Closes the prefetch window if a tenant's handler is slow, or was a moment ago. */
+    void limitPrefetch(long now) {
+        if (quick.isEmpty() && !prefetchPause.isSet()) {
+            return;
+        }
+        nextCheck.expire(now);
+        if (!nextCheck.isSet()) {
+            nextCheck.setNoLaterThan(now + CHECK_INTERVAL_NANOS);
+            if (count(running -> prefetch.isOutlier(now - running.startedAt)) > 0) {
+                pausePrefetch(now);
+            }
+        }
+        prefetchPause.expire(now);
+        if (prefetchPause.isSet()) {
+            prefetch.restart();
+        }
+    }
+
+    private void pausePrefetch(long now) {
+        prefetchPause.clear();
+        prefetchPause.setNoLaterThan(now + prefetch.patienceNanos());
+    }
+
+    /** Returns which invocations to release instead of starting this one, or null if it may start. */
+    @Nullable
+    Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency) {
+        int half = (concurrency + 1) / 2;
+        String tenant = first.prefetched && tasks.running().size() >= half ? tenant(first) : null;
+        if (tenant == null || !prefetch.isAutomatic() || quick.contains(tenant)) {
+            return null;
+        }
+        Predicate<Invocation<M>> ofTenant = invocation -> tenant.equals(tenant(invocation));
+        return count(ofTenant) < half ? null : ofTenant.and(invocation -> invocation.prefetched);
+    }
+
+    /** Counts the handlers that have not returned. */
+    private int count(Predicate<Invocation<M>> filter) {
+        int count = 0;
+        for (Task<M> task : tasks.running()) {
+            count += task.invocation().state != Invocation.State.RETURNED && filter.test(task.invocation()) ? 1 : 0;
+        }
+        return count;
+    }
+}

@@ -1,0 +1,97 @@
+package io.raftqueue.internal.node.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.ScriptedWorker.Message;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A worker of four handlers whose prefetch window a quick tenant has opened. */
+@Tag("deterministic")
+class SlowTenantsTest {
+    private static final int HANDLERS = 4;
+
+    private final ScriptedWorker worker = new ScriptedWorker(WorkerOptions.of(HANDLERS), 1);
+    private long lastId;
+
+    @BeforeEach
+    void openTheWindow() {
+        handleQuickly(3);
+        assertThat(requested()).isGreaterThan(4 * HANDLERS);
+        worker.actions();
+    }
+
+    private void receive(String tenant, int count) {
+        List<Message> messages = worker.messages(lastId + 1, lastId + count);
+        messages.forEach(message -> message.tenant = tenant);
+        lastId += count;
+        worker.receive(messages);
+    }
+
+    private List<Task<Message>> startHandlers() {
+        List<Task<Message>> started = new ArrayList<>();
+        while (!worker.queuedTasks.isEmpty()) {
+            started.add(worker.startTask());
+        }
+        started.removeIf(task -> task.invocation == null);
+        return started;
+    }
+
+    /** Answers each open request with one message, and handles those. */
+    private void handleQuickly(int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            for (int open = worker.requests.size(); open > 0; open--) {
+                receive("quick", round == 0 ? Math.min(3, worker.requests.getFirst().max) : 1);
+            }
+            for (Task<Message> task : startHandlers()) {
+                while (task.invocation != null) {
+                    worker.succeed(task);
+                }
+            }
+            worker.confirm();
+        }
+    }
+
+    private int requested() {
+        return worker.requests.stream().mapToInt(request -> request.max).sum();
+    }
+
+    @Test
+    void prefetchedMessagesOfAnUnknownTenantGetHalfOfTheHandlers() {
+        long first = lastId + 1;
+        receive("unknown", 5);
+
+        assertThat(startHandlers()).hasSize(HANDLERS / 2);
+        assertThat(worker.actions()).containsExactly("release " + (first + 2) + " " + (first + 3) + " " + (first + 4));
+    }
+
+    @Test
+    void thoseOfAQuickTenantGetAll() {
+        receive("quick", 5);
+
+        assertThat(startHandlers()).hasSize(HANDLERS);
+        assertThat(worker.actions()).isEmpty();
+    }
+
+    @Test
+    void nothingIsPrefetchedUntilAWhileAfterASlowHandler() {
+        receive("slow", 1);
+        Task<Message> slow = startHandlers().get(0);
+        worker.pass(Duration.ofMillis(50));
+        handleQuickly(5);
+        assertThat(requested()).isBetween(1, HANDLERS - 1);
+
+        worker.succeed(slow);
+        handleQuickly(5);
+        assertThat(requested()).isBetween(1, HANDLERS);
+
+        worker.pass(Duration.ofSeconds(1));
+        handleQuickly(5);
+        assertThat(requested()).isGreaterThan(HANDLERS);
+    }
+}
