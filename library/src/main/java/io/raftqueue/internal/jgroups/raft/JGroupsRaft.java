@@ -14,6 +14,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.AppendResult;
+import org.jgroups.protocols.raft.Leader;
 import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.util.CommitTable;
 import org.jgroups.stack.Protocol;
@@ -24,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  * drives them. They also work without a channel, so simulations run them deterministically.
  */
 public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
+
+    static {
+        // Links the leader's code now. Otherwise that delays the first failover of a JVM.
+        new Leader(new HardenedRaft("unused")).init();
+    }
 
     private final HardenedRaft raft;
     private final HardenedElection election;
