@@ -3,6 +3,7 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
@@ -25,6 +26,9 @@ final class FetchCommands {
 
     /** No memory is reserved for a fetch that waits, because it usually gets nothing, so it must be small. */
     private static final int MAX_WAITING_BYTES = 256 << 10;
+
+    /** A message that comes back counts as the largest of its former neighbors. Those of this size are kept apart. */
+    private static final long MAX_OVERESTIMATE_BYTES = 16 << 10;
 
     /** Up to this many messages are read inline on the thread that delivers the result. */
     private static final int MAX_INLINE_READS = 16;
@@ -61,7 +65,8 @@ final class FetchCommands {
         HeaderSizes headers = consumers.backend.headerSizes();
         int requested = headers.limit(queue, bounded ? wanted : (int) Math.min(wanted, available), mode.leases());
         long singleMessageBytes = Math.max(1, Math.min(consumers.maxMessageBytes, availableBytes));
-        long allMessagesBytes = requested > available ? MAX_BYTES : Math.min(MAX_BYTES, availableBytes);
+        long allMessagesBytes =
+                requested > available ? MAX_BYTES : Math.min(MAX_BYTES, availableBytes + margin(requested));
         long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
         long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, callers);
         if (bytes == 0) {
@@ -78,6 +83,12 @@ final class FetchCommands {
                 fetch.deadline,
                 (@Nullable Result late) -> callers.onResult(fetch, late)));
         return true;
+    }
+
+    /** Returns by how much these messages may count for more than the queue's bytes, because they come back. */
+    private long margin(int messages) {
+        ReplicatedQueueStats stats = consumers.backend.queueStats(queue);
+        return stats != null && stats.deliveries().headTracked() ? messages * MAX_OVERESTIMATE_BYTES : 0;
     }
 
     /**
