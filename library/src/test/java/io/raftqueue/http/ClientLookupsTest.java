@@ -3,14 +3,19 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,13 +23,16 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A Java client's lookups count against the memory for responses by their real size. */
+/** Lookups and fetches count against the memory for responses by what they can return. */
 class ClientLookupsTest {
     private static final int MEMORY = 1 << 20;
 
@@ -58,10 +66,7 @@ class ClientLookupsTest {
     void onlyLargeLookupsAreRejectedWhileMemoryIsShort() throws IOException {
         node.queue("small", PayloadCodec.string())
                 .send("abc", SendOptions.none().name("n"));
-        for (int i = 0; i < 4; i++) {
-            // JSON needs six bytes for each of these, so the response exceeds the buffers of the sockets.
-            node.queue("large", PayloadCodec.string()).send("\u0001".repeat(900_000));
-        }
+        sendLarge();
         StoredMessage large = ProtocolResponse.decode(post(first("large")).body())
                 .messages()
                 .messages()
@@ -75,6 +80,37 @@ class ClientLookupsTest {
         assertThat(post(new ClientRequest.Read("large", large.id(), large.bodyQueue(), large.body()))
                         .status())
                 .isEqualTo(429);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 100", "500, 1"})
+    void aFetchOfTheOnlyReadyMessageIsServedWhileMemoryIsShort(int delayed, int max) throws Exception {
+        String payload = "x".repeat(2_000);
+        RaftQueue<String> small = node.queue("small", PayloadCodec.string());
+        small.sendAll(
+                Collections.nCopies(delayed, payload),
+                each -> SendOptions.none().delay(Duration.ofDays(1)));
+        sendLarge();
+        requestWithoutReading("/queues/large/messages");
+
+        small.send(payload);
+        String lease = "POST /queues/small/lease?max=" + max + " HTTP/1.1";
+        assertThat(RawHttp.once(http.address(), lease, List.of(), new byte[0]).status())
+                .isEqualTo(200);
+
+        small.send(payload);
+        var take = new Command.Take("small", max, 4 << 20, true);
+        ReplicatedQueueStats stats =
+                ProtocolResponse.decode(post(first("small")).body()).queues().get("small");
+        var headers = new HeaderSizes(queue -> stats, Long.MAX_VALUE);
+        assertThat(CommandChecks.estimateBytes(take, queue -> stats, headers)).isEqualTo(payload.length());
+    }
+
+    private void sendLarge() {
+        for (int i = 0; i < 4; i++) {
+            // JSON needs six bytes for each of these, so the response exceeds the buffers of the sockets.
+            node.queue("large", PayloadCodec.string()).send("\u0001".repeat(900_000));
+        }
     }
 
     private static ClientRequest first(String queue) {

@@ -289,8 +289,8 @@ public record ReplicatedQueueStats(
         return liveMessages() + deliveries.dead();
     }
 
-    /** Returns the number of messages that count towards {@link #maxMessages}. */
-    private long liveMessages() {
+    /** Returns the number of messages that count towards {@link #maxMessages} and {@link #bytes}. */
+    public long liveMessages() {
         return depth + deliveries.leased() + deliveries.delayed();
     }
 

@@ -87,9 +87,10 @@ public final class CommandChecks {
         if (stats == null || stats.depth() == 0) {
             return 0;
         }
-        long one = stats.bytes() / stats.depth();
-        long payloads = max == 1 ? one : Math.max(one, Math.min(one * max, maxFetchBytes(command)));
-        return payloads + headers.estimate(command.queue(), max);
+        long messages = Math.min(max, stats.depth());
+        long one = stats.bytes() / stats.liveMessages();
+        long payloads = Math.max(one, Math.min(one * messages, maxFetchBytes(command)));
+        return payloads + headers.estimate(command.queue(), messages);
     }
 
     /** Returns the command, or a copy that fetches fewer messages if their headers may be large. */

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +47,7 @@ final class Receiver<B> {
 
     private final ResponseMemory memory;
     private final int max;
-    private final LongSupplier averageBytes;
+    private final Supplier<@Nullable QueueStats> stats;
     private final Fetcher<B> fetcher;
     private final Returner<B> returner;
     private final RaftQueue<EncodedMessage> queue;
@@ -84,7 +83,7 @@ final class Receiver<B> {
         }
         this.memory = call.responseMemory();
         this.max = max;
-        this.averageBytes = () -> averageBytes(node.queueStats(name));
+        this.stats = () -> node.queueStats(name);
         this.fetcher = fetcher;
         this.returner = returner;
         queue = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
@@ -96,8 +95,15 @@ final class Receiver<B> {
         call.onRevoke(this::abort);
     }
 
-    private static long averageBytes(@Nullable QueueStats queue) {
-        return queue == null || queue.depth() == 0 ? 0 : queue.bytes() / queue.depth();
+    /** The queue's bytes include those of its leased and delayed messages. */
+    private void reserveMemory() {
+        QueueStats queue = stats.get();
+        if (queue == null || queue.depth() == 0) {
+            memory.expect(0);
+        } else {
+            long averageBytes = queue.bytes() / (queue.depth() + queue.leased() + queue.delayed());
+            memory.expectMessages(averageBytes, (int) Math.min(max, queue.depth()));
+        }
     }
 
     /**
@@ -105,7 +111,7 @@ final class Receiver<B> {
      * the request if there is none, which is much cheaper than returning messages.
      */
     CompletableFuture<B> take(Duration wait) {
-        memory.expectMessages(averageBytes.getAsLong(), max);
+        reserveMemory();
         if (wait.isZero()) {
             return cancellable(fetcher.fetch(queue, max, wait)).thenCompose(this::deliverOrReturn);
         }
