@@ -3,6 +3,8 @@ package io.raftqueue.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
@@ -11,6 +13,7 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -39,10 +42,11 @@ class RequestTraceTest {
         fixture.close();
     }
 
-    private void post(String path, String body, String... headers) throws IOException {
+    private String post(String path, String body, String... headers) throws IOException {
         RawHttp.RawResponse response =
                 RawHttp.once(http.address(), "POST " + path + " HTTP/1.1", List.of(headers), body.getBytes(UTF_8));
         assertThat(response.status()).as(response.text()).isBetween(200, 201);
+        return response.text();
     }
 
     private List<Map<String, String>> takeHeaders() throws InterruptedException {
@@ -74,23 +78,65 @@ class RequestTraceTest {
         assertThat(takeHeaders()).containsExactly(Map.of("traceparent", PARENT));
     }
 
-    @Test
-    void anSqsSendContinuesTheTraceIfItHasRoomForTheAttribute() throws Exception {
+    private String sqs(String action, String fields, String... headers) throws IOException {
         post("/", "{\"QueueName\":\"default\"}", "X-Amz-Target: AmazonSQS.CreateQueue");
-        for (int attributes : List.of(9, 10)) {
-            String json = IntStream.range(0, attributes)
-                    .mapToObj(i -> "\"z" + i + "\":{\"DataType\":\"String\",\"StringValue\":\"x\"}")
-                    .collect(Collectors.joining(","));
-            post(
-                    "/",
-                    "{\"QueueUrl\":\"http://localhost/000000000000/default\",\"MessageBody\":\"a\","
-                            + "\"MessageAttributes\":{" + json + "}}",
-                    "X-Amz-Target: AmazonSQS.SendMessage",
-                    TRACED);
-        }
+        List<String> all = new ArrayList<>(List.of(headers));
+        all.add("X-Amz-Target: AmazonSQS." + action);
+        String body = "{\"QueueUrl\":\"http://localhost/000000000000/default\"," + fields + "}";
+        return post("/", body, all.toArray(String[]::new));
+    }
+
+    private void sendBySqs(List<String> attributes, String... headers) throws IOException {
+        String json = attributes.stream()
+                .map(name -> "\"" + name + "\":{\"DataType\":\"String\",\"StringValue\":\"x\"}")
+                .collect(Collectors.joining(","));
+        sqs("SendMessage", "\"MessageBody\":\"a\",\"MessageAttributes\":{" + json + "}", headers);
+    }
+
+    private Iterable<String> receiveAttributes() throws IOException {
+        JsonNode received = new ObjectMapper().readTree(sqs("ReceiveMessage", "\"MessageAttributeNames\":[\"All\"]"));
+        assertThat(received.path("Messages")).hasSize(1);
+        return received.at("/Messages/0/MessageAttributes")::fieldNames;
+    }
+
+    private static List<String> names(int count) {
+        return IntStream.range(0, count).mapToObj(i -> "z" + i).toList();
+    }
+
+    @Test
+    void anSqsSendContinuesTheTrace() throws Exception {
+        sendBySqs(names(0), TRACED);
+        sendBySqs(names(10), TRACED);
         assertThat(takeHeaders())
                 .extracting(headers -> headers.get("traceparent"))
-                .containsExactly(PARENT, null);
+                .containsExactly(PARENT, PARENT);
+    }
+
+    /** A consumer may forward them with one more, or in a message that is as large as its queue allows. */
+    @ParameterizedTest
+    @ValueSource(ints = {CommandCodec.LEVEL_8, CommandCodec.LEVEL_9})
+    void anSqsMessageHasOnlyTheAttributesThatItWasSentWith(int level) throws Exception {
+        fixture.replica.formatLevel(level);
+        sendBySqs(names(8), TRACED, "tracestate: a=1", "baggage: user=7");
+        assertThat(receiveAttributes()).containsExactlyElementsOf(names(8));
+
+        sendBySqs(List.of("traceparent"), TRACED, "baggage: user=7");
+        assertThat(receiveAttributes()).containsExactly("traceparent");
+    }
+
+    @Test
+    void anSqsRetryMayLackTheTrace() throws Exception {
+        String invocation = "amz-sdk-invocation-id: 5f0c1b0e-7c5e-4b7e-9d55-0a1b2c3d4e5f";
+        sendBySqs(names(1), invocation, TRACED);
+        sendBySqs(names(1), invocation);
+        assertThat(takeHeaders()).hasSize(1);
+    }
+
+    @Test
+    void aTraceDoesNotDisplaceTheAttributesThatAnSqsConsumerGets() throws Exception {
+        String own = names(9).stream().map(name -> name + "=x").collect(Collectors.joining(", "));
+        post("/queues/default/messages", "a", "Message-Header: " + own, TRACED, "baggage: user=7");
+        assertThat(receiveAttributes()).containsAll(names(9)).contains("traceparent");
     }
 
     @Test

@@ -19,7 +19,7 @@ public final class RequestTrace {
     private static final String PARENT = "traceparent";
 
     /** In the order of their importance. */
-    private static final List<String> NAMES = List.of(PARENT, "tracestate", "baggage");
+    public static final List<String> NAMES = List.of(PARENT, "tracestate", "baggage");
 
     /** Only later versions may have more fields. */
     private static final Pattern VALID_PARENT = Pattern.compile(
@@ -66,9 +66,8 @@ public final class RequestTrace {
      *
      * @param own the headers that it has
      * @param otherLength the number of its other characters that count towards {@link SizeLimit#METADATA}
-     * @param maxCount how many headers it has room for
      */
-    public Map<String, String> headersFor(Map<String, String> own, long otherLength, int maxCount) {
+    public Map<String, String> headersFor(Map<String, String> own, long otherLength) {
         if (headers.isEmpty() || NAMES.stream().anyMatch(own::containsKey)) {
             return Map.of();
         }
@@ -76,7 +75,7 @@ public final class RequestTrace {
         long length = length(own) + otherLength;
         for (Map.Entry<String, String> header : headers.entrySet()) {
             length += header.getKey().length() + header.getValue().length();
-            if (added.size() >= maxCount || !SizeLimit.allowsMetadata(length)) {
+            if (!SizeLimit.allowsMetadata(length)) {
                 break;
             }
             added.put(header.getKey(), header.getValue());
@@ -92,7 +91,7 @@ public final class RequestTrace {
         long otherLength = contentType.length() + length(reserved) + OPTIONS_LENGTH;
         SendOptions traced = options;
         for (Map.Entry<String, String> header :
-                headersFor(options.headers(), otherLength, NAMES.size()).entrySet()) {
+                headersFor(options.headers(), otherLength).entrySet()) {
             traced = traced.header(header.getKey(), header.getValue());
         }
         return traced;

@@ -79,6 +79,8 @@ enum Rule {
      * start.
      */
     REDRIVES_GROUPS_IN_ORDER(CommandCodec.LEVEL_9),
+    /** A retried send may gain or lose {@link ReservedHeaders#TRACE_OF_REQUEST}. */
+    IGNORES_TRACE_OF_REQUEST(CommandCodec.LEVEL_9),
     /** A reserved header assigns a message to one of the queue's {@link Tenants}. */
     TENANTS(CommandCodec.LEVEL_9),
     /** A release may have a delay. */

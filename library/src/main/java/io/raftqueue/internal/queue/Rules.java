@@ -55,8 +55,10 @@ record Rules(Set<Rule> enabled, Limits limits) implements MessageBody.ContentHea
 
     @Override
     public boolean fingerprints(String header) {
-        return MessageBody.isTraceHeader(header)
-                ? !has(Rule.IGNORES_TRACE_HEADERS)
-                : !(has(Rule.IGNORES_REQUEST_TRACE) && header.equals(ReservedHeaders.REQUEST_TRACE));
+        return switch (header) {
+            case ReservedHeaders.REQUEST_TRACE -> !has(Rule.IGNORES_REQUEST_TRACE);
+            case ReservedHeaders.TRACE_OF_REQUEST -> !has(Rule.IGNORES_TRACE_OF_REQUEST);
+            default -> !(MessageBody.isTraceHeader(header) && has(Rule.IGNORES_TRACE_HEADERS));
+        };
     }
 }

@@ -50,6 +50,9 @@ public final class ReservedHeaders {
     /** The {@code X-Amzn-Trace-Id} of the request that sent the message. Unlike {@link #TRACE}, it may differ in a retry. */
     public static final String REQUEST_TRACE = "aws.sqs.requestTrace";
 
+    /** Says that the W3C trace headers are those of an SQS request, and so are no attributes. It may differ in a retry. */
+    public static final String TRACE_OF_REQUEST = "aws.sqs.traceOfRequest";
+
     /** The salt of the SQS {@code MessageId} in the queue of {@link #ORIGIN}, if the message's queue has another. */
     public static final String ID_SALT = "aws.sqs.idSalt";
 

@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -10,6 +11,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -77,18 +79,28 @@ final class MessageDecoder {
 
     private void addAttributes(Map<String, String> headers, SortedMap<String, MessageAttribute> attributes) {
         Map<String, String> types = AttributeTypes.parse(headers.get(ReservedHeaders.TYPES));
-        headers.forEach((name, value) -> {
+        for (String name : inOrderOfImportance(headers)) {
             if (attributes.size() < MessageAttribute.MAX_COUNT
                     && MessageAttribute.isValidName(name)
                     && !name.equals(ReservedHeaders.TENANT)
                     && isRequested(name)) {
+                String value = Objects.requireNonNull(headers.get(name));
                 MessageAttribute attribute =
                         validOrNull(name, types.getOrDefault(name, MessageAttribute.STRING), value);
                 if (attribute != null) {
                     attributes.putIfAbsent(name, attribute);
                 }
             }
-        });
+        }
+    }
+
+    /** Returns the names of the headers that may become attributes. A trace gets only the room that the others leave. */
+    private static List<String> inOrderOfImportance(Map<String, String> headers) {
+        Stream<String> trace = headers.containsKey(ReservedHeaders.TRACE_OF_REQUEST)
+                ? Stream.empty()
+                : RequestTrace.NAMES.stream().filter(headers::containsKey);
+        return Stream.concat(headers.keySet().stream().filter(name -> !MessageBody.isTraceHeader(name)), trace)
+                .toList();
     }
 
     /** Other interfaces allow headers that SQS would refuse. They are left out, so that the client can forward the rest. */

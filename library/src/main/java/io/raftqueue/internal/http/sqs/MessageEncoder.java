@@ -44,7 +44,7 @@ final class MessageEncoder {
     /**
      * @param maxPayloadBytes the node's limit, which may be below the queue's
      * @param requestTrace the trace header for messages that have none of their own, or null
-     * @param w3cTrace becomes attributes, where SQS consumers expect it too
+     * @param w3cTrace for the consumers of other interfaces. Those of SQS get only the attributes that were sent
      */
     MessageEncoder(
             ReplicatedQueueStats queue, int maxPayloadBytes, @Nullable String requestTrace, RequestTrace w3cTrace) {
@@ -108,11 +108,12 @@ final class MessageEncoder {
             MessageBody traced = body.withHeaders(headers);
             body = SizeLimit.exceededBy(traced, maxPayloadBytes) == null ? traced : body;
         }
-        Map<String, String> w3c = w3cTrace.headersFor(
-                body.headers(), contentType.length(), MessageAttribute.MAX_COUNT - attributes.size());
+        Map<String, String> w3c =
+                w3cTrace.headersFor(body.headers(), contentType.length() + ReservedHeaders.TRACE_OF_REQUEST.length());
         if (!w3c.isEmpty()) {
             var all = new HashMap<>(body.headers());
             all.putAll(w3c);
+            all.put(ReservedHeaders.TRACE_OF_REQUEST, "");
             body = body.withHeaders(all);
         }
         return new Encoded(

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
@@ -60,11 +61,13 @@ final class SendActions {
                 && trace.length() <= MAX_TRACE_LENGTH
                 && Text.isXml(trace)
                 && request.hasLevel8();
+        // An older member would show the W3C trace as attributes.
+        boolean hidesTrace = request.queues().formatLevel() >= CommandCodec.LEVEL_9;
         return new MessageEncoder(
                 queue,
                 request.queues().maxMessageBytes(),
                 traced ? trace : null,
-                RequestTrace.of(request.call()::headers, messages));
+                hidesTrace ? RequestTrace.of(request.call()::headers, messages) : RequestTrace.NONE);
     }
 
     private static Struct result(ReplicatedQueueStats queue, Encoded encoded, long id) {
