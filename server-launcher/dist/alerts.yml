@@ -59,7 +59,7 @@ groups:
       # A queue that delivers at half of its rate limit or more is expected to have a backlog.
       - alert: QueueNobodyTakes
         expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000 unless on (job, queue) (max by (job, queue) (raftqueue_queue_rate_limit) > 0 and max by (job, queue) (increase(raftqueue_queue_acknowledged_total[10m]) + increase(raftqueue_queue_taken_total[10m])) >= floor(300 * max by (job, queue) (raftqueue_queue_rate_limit)))
-        annotations: { summary: "The oldest message in {{ $labels.queue }} has waited for over ten minutes. Check that its workers are running." }
+        annotations: { summary: "The oldest message in {{ $labels.queue }} has waited for over ten minutes. Check that its workers are running, and whether queue status names a limit of a tenant." }
 
       - alert: QueueGroupsBlocked
         expr: max by (job, queue) (min_over_time(raftqueue_queue_blocked[5m])) > 0 and max by (job, queue) (min_over_time(raftqueue_queue_oldest_age_millis[5m])) > 60000 and (max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) > 0 or max by (job, queue) (increase(raftqueue_queue_acknowledged_total[5m])) == 0 unless on (job, queue) (raftqueue_queue_rate_limit > 0 and raftqueue_queue_rate_limit * 300 < 2))
@@ -80,7 +80,7 @@ groups:
       - alert: QueueHeapShareFull
         expr: max by (job, queue) (max_over_time(raftqueue_queue_sends_refused[1m])) == 1
         for: 10s
-        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name or key are refused. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name, tenant or key are refused. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
 
       - alert: QueueClocksDiffer
         expr: max by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) - min by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) > 5

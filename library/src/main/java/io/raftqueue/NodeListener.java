@@ -22,7 +22,7 @@ public interface NodeListener {
     /** Called when queues are created or deleted. See {@link RaftNode#queues()}. */
     default void queuesChanged() {}
 
-    /** Called when a send is rejected because the queue is full, at most once per second and queue. */
+    /** Called when a send is rejected because the queue or one of its tenants is full, at most once per second and queue. */
     default void queueFull(String queue) {}
 
     /**

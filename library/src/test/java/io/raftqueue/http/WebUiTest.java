@@ -200,6 +200,52 @@ class WebUiTest {
     }
 
     @Test
+    void tenantsAreListedWithTheirLimitsAndPurged() {
+        RaftQueue<String> shared = queue("shared");
+        shared.changeSettings(Map.of("paused", "false"));
+        Page page = open("#/queues/shared");
+        assertThat(page.locator(".tabs a:visible")).hasCount(6);
+        button(page, "Send a message").click();
+        page.locator("dialog textarea").fill("hello");
+        page.locator("dialog summary").click();
+        page.locator("dialog [name=tenant]").fill("<b>small</b> & co");
+        button(page, "Send").click();
+        assertThat(page.locator(".tabs a:visible")).hasCount(7);
+        shared.changeSettings(Map.of("tenantMaxLeased", "1", "tenantMaxMessages", "1200"));
+        shared.sendAll(
+                Collections.nCopies(1_200, "flood"),
+                payload -> SendOptions.none().tenant("acme/eu"));
+        assertThat(shared.leaseAsync(9, Duration.ZERO, Duration.ofHours(1))
+                        .join()
+                        .all())
+                .hasSize(2);
+        shared.send("dots", SendOptions.none().tenant(".."));
+
+        assertThat(page.locator(".facts")).containsText("held back by tenantMaxLeased=1 for tenant acme/eu");
+        page.locator(".issues li", new Page.LocatorOptions().setHasText("refuses sends of tenant acme/eu"))
+                .getByRole(AriaRole.LINK)
+                .click();
+        assertThat(page.locator(".tenants tbody a")).hasText(new String[] {"acme/eu", "..", "<b>small</b> & co"});
+        assertThat(page.locator(".tenants .tag"))
+                .hasText(new String[] {"throttled by tenantMaxLeased", "refused by tenantMaxMessages"});
+        assertThat(button(page, "Purge tenant ..")).hasCount(0);
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-tenants.png")));
+
+        button(page, "Purge tenant acme/eu").click();
+        button(page, "Purge 1,199 messages").click();
+        assertThat(page.locator("#toast")).containsText("Purged 1,199 messages of tenant acme/eu.");
+        assertThat(page.locator(".tenants .tag")).hasCount(0);
+        assertThat(shared.browse(9)).map(Message::payload).containsExactly("dots");
+
+        page.locator(".tenants tbody a", new Page.LocatorOptions().setHasText("small"))
+                .click();
+        assertThat(page.locator("summary .line")).hasText(new String[] {"hello"});
+        page.locator("summary").click();
+        assertThat(page.locator(".detail dl")).containsText("Tenant<b>small</b> & co");
+        NODES.get(0).deleteQueue("shared").join();
+    }
+
+    @Test
     void htmlInMessagesIsEscaped() {
         String evil = "<img src=x onerror=\"document.title='owned'\"><script>document.title='owned'</script>";
         queue("html").send(evil);

@@ -7,6 +7,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.node.CallLimits;
@@ -119,6 +120,11 @@ public final class MemberNode extends ReplicatedNode
     @Override
     public boolean refusesSends(String queue) {
         return replica.refusesSends(queue);
+    }
+
+    @Override
+    public CompletableFuture<List<TenantStats>> largestTenants(String queue) {
+        return replica.largestTenants(queue);
     }
 
     @Override

@@ -4,10 +4,12 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What only a member of the cluster can do: status, membership changes, snapshots and backups. See {@link QueueBackend} for futures and deadlines. */
 public interface ClusterMember {
+    /** How many tenants of a queue are examined to name one that has reached a limit. */
+    int LARGEST_TENANTS = 16;
 
     /** Returns the status from local knowledge. Never blocks. */
     NodeStatus status();
@@ -33,6 +37,11 @@ public interface ClusterMember {
     /** Whether this member refuses sends to the queue that need heap, because it has used up its share. Never blocks. */
     default boolean refusesSends(String queue) {
         return false;
+    }
+
+    /** Returns the {@link #LARGEST_TENANTS} of a queue as applied here, the largest first. Needs no leader. */
+    default CompletableFuture<List<TenantStats>> largestTenants(String queue) {
+        return CompletableFuture.completedFuture(List.of());
     }
 
     /** Whether this member refuses new leases from the queue, because it has used up its share of the heap. Never blocks. */

@@ -2,9 +2,11 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.tls.NodeTls;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,11 @@ public interface NodeInternals {
     /** Whether the node refuses sends to the queue that need heap, because the queue has used up its share. */
     default boolean refusesSends(String queue) {
         return false;
+    }
+
+    /** Returns the few largest tenants of a queue from local state, to name those that have reached a limit. */
+    default CompletableFuture<List<TenantStats>> largestTenants(String queue) {
+        return CompletableFuture.completedFuture(List.of());
     }
 
     /** Returns their number, and keeps it current in the background from now on; -1 if the node cannot. Never blocks. */

@@ -91,7 +91,7 @@ public record QueueMetric(String name, String description, Reader reader) {
                     queue -> queue.leasesRefused() ? 1 : 0),
             new QueueMetric(
                     "raftqueue_queue_sends_refused",
-                    "1 if this node refuses sends to the queue with a delay, group, priority, name or key because it"
+                    "1 if this node refuses sends to the queue with a delay, group, priority, name, tenant or key because it"
                             + " has used up its share of the heap: " + HEAP_REMEDY,
                     QueueMetric::sendsRefused),
             queue(

@@ -72,7 +72,7 @@ function linkQueueNames(issue) {
   if (at < 0) {
     return [issue.what];
   }
-  const state = {'dead-letters': '/dead', 'deliveries-fail': '/delayed'}[issue.kind] ?? '';
+  const state = {'dead-letters': '/dead', 'deliveries-fail': '/delayed', 'tenant-full': '/tenants'}[issue.kind] ?? '';
   const links = issue.queues.flatMap((queue, i) =>
     [i ? ', ' : '', h('a', {href: `#/queues/${encodeURIComponent(queue)}${state}`}, queue)]);
   return [issue.what.slice(0, at), ...links, issue.what.slice(at + names.length)];

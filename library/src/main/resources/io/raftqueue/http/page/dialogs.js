@@ -50,17 +50,18 @@ export function openSendDialog(queue, onSent) {
       !queue && field('Queue', h('input', {name: 'queue', required: true, pattern: '[A-Za-z0-9._\\-]{1,128}', value: 'default'}),
         'The first message creates it.'),
       field('Message', body, 'JSON is delivered as JSON, anything else as text.'),
-      h('details', {class: 'more'}, h('summary', {}, 'Key, group, delay, priority, name'),
+      h('details', {class: 'more'}, h('summary', {}, 'Key, group, delay, priority, name, tenant'),
         field('Key', h('input', {name: 'key'}), 'Idempotency key: repeated sends with the same key store the message once.'),
         field('Group', h('input', {name: 'group'}), 'Messages of one group are delivered one at a time, in order.'),
         field('Delay', h('input', {name: 'delay', placeholder: '30s'}), 'Time before the message can be received.'),
         field('Priority', h('input', {name: 'priority', inputmode: 'numeric', placeholder: '0'}), '0 to 9. Higher priorities are delivered first.'),
-        field('Name', h('input', {name: 'name'}), 'The message replaces a waiting message of the same name.')),
+        field('Name', h('input', {name: 'name'}), 'The message replaces a waiting message of the same name.'),
+        field('Tenant', h('input', {name: 'tenant'}), 'The tenants of a queue share its consumers fairly.')),
     ],
     onSubmit: async form => {
       const to = queue ?? form.get('queue');
       const options = new URLSearchParams();
-      for (const name of ['group', 'delay', 'priority', 'name']) {
+      for (const name of ['group', 'delay', 'priority', 'name', 'tenant']) {
         if (form.get(name)) {
           options.set(name, form.get(name));
         }

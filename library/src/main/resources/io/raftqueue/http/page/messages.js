@@ -157,6 +157,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       ['Size', bytes(body.sent.length)],
       ['Key', message.key],
       ['Group', message.group],
+      ['Tenant', message.tenant],
       ['Priority', message.priority],
       ['Name', message.name],
       ['Origin', origin(message)],

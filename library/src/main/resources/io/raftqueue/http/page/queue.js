@@ -12,15 +12,17 @@ import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
 import {heapRefusal, updateTag} from './tag.js';
+import {tenantsView} from './tenants.js';
 
 const PAGE_SIZE = 50;
 const SPAN = 15 * 60_000;
 const STATES = {
-  ready: 'Ready: waiting for a worker, in the order sent. Higher priorities are delivered first.',
+  ready: 'Ready: waiting for a worker, in the order sent. Higher priorities are delivered first, and tenants take turns.',
   leased: 'Leased: being processed by a worker.',
   delayed: 'Delayed: sent with a delay, or waiting for a retry.',
   dead: 'Dead letters: messages that failed too often, were rejected, or expired.',
 };
+const TENANTS = 'tenants';
 const SEARCH = 'search';
 const SETTINGS = 'settings';
 
@@ -40,7 +42,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   const refusal = h('p', {class: 'error-text', role: 'status'});
   const facts = h('p', {class: 'facts'});
   const redrives = redriveList(name, () => state === 'dead' || state === SEARCH ? refresh() : poller.pollNow());
-  const tabs = [...Object.keys(STATES), SEARCH, SETTINGS].map(tabState => {
+  const tabs = [...Object.keys(STATES), TENANTS, SEARCH, SETTINGS].map(tabState => {
     const number = h('b', {});
     return {
       tabState,
@@ -268,6 +270,10 @@ export function queueView(name, initialState, initialParams, poller, back) {
         h('td', {class: 'number'}, h('a', {href: searchUrl(name, 'id', consumer.firstId)}, consumer.firstId))))));
   }
 
+  async function tenants() {
+    return [await tenantsView(name, roles.includes('admin'), refreshButton(), refresh), 0];
+  }
+
   async function search() {
     return [await searchView(name, params, roles, holder(), refresh), 0];
   }
@@ -309,12 +315,13 @@ export function queueView(name, initialState, initialParams, poller, back) {
       + `${stats.failing ? ` · ${rate(stats.failing)} failed/s` : ''}`
       + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
     for (const tab of tabs) {
+      tab.link.hidden = tab.tabState === TENANTS && state !== TENANTS && !stats.usesTenants;
       setAttr(tab.link, 'aria-current', tab.tabState === state ? 'page' : null);
       setText(tab.number, tab.tabState in STATES ? count(inState(tab.tabState)) : '');
     }
     // Do not reload a list that the user may be reading, unless it changes between empty and non-empty.
     if (!loading && (renderedCount == null || (state in STATES && (renderedCount === 0) !== (inState(state) === 0)))) {
-      show({[SETTINGS]: settings, [SEARCH]: search}[state] ?? messagesInState);
+      show({[TENANTS]: tenants, [SETTINGS]: settings, [SEARCH]: search}[state] ?? messagesInState);
     }
   }
 
@@ -337,4 +344,4 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
 const hash = (name, state) => `/queues/${encodeURIComponent(name)}${state === 'ready' ? '' : `/${state}`}`;
 
-export const isState = value => value in STATES || value === SEARCH || value === SETTINGS;
+export const isState = value => value in STATES || value === TENANTS || value === SEARCH || value === SETTINGS;

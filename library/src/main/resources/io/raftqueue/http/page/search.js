@@ -7,7 +7,7 @@ import {scan, withMoved} from './scan.js';
 import {queuePath, request} from './server.js';
 
 const PAGE_SIZE = 50;
-const FIELDS = {text: 'Any text', id: 'Message id', name: 'Name', key: 'Key', group: 'Group', header: 'Header', error: 'Error id'};
+const FIELDS = {text: 'Any text', id: 'Message id', name: 'Name', key: 'Key', group: 'Group', tenant: 'Tenant', header: 'Header', error: 'Error id'};
 
 /** The URL of a search. */
 export const searchUrl = (queue, field, value) =>
@@ -30,7 +30,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
     }
   }}, select, input, h('button', {class: 'primary'}, 'Search'));
   if (!value) {
-    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, headers and errors.')];
+    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, tenants, headers and errors.')];
   }
   const list = messageList(queue, roles, onChange, {holder, showState: true, expanded: field === 'id'});
   if (field === 'id') {

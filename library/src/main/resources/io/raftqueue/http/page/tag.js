@@ -5,7 +5,7 @@ import {count} from './format.js';
 
 /** Returns why the node refuses requests of this queue for lack of heap, with the remedy, or null. */
 export function heapRefusal(queue) {
-  const refused = [queue.leasesRefused && 'new leases', queue.sendsRefused && 'sends with a delay, group, priority, name or key'].filter(Boolean);
+  const refused = [queue.leasesRefused && 'new leases', queue.sendsRefused && 'sends with a delay, group, priority, name, tenant or key'].filter(Boolean);
   return refused.length === 0 ? null : `This queue has used up its share of the heap, so ${refused.join(', and ')} are refused. `
     + 'Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap.';
 }

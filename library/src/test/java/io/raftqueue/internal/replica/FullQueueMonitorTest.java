@@ -1,10 +1,16 @@
 package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.QueueMetadata;
@@ -19,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +67,26 @@ class FullQueueMonitorTest {
         }
     }
 
+    @Test
+    void aRefusedTenantIsNamedAndItsQueueIsNotCalledFull() {
+        try (RaftNode node = RaftNode.temporary()) {
+            RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+            SendOptions acme = SendOptions.none().tenant("acme");
+            orders.changeSettings(Map.of("tenantMaxMessages", "1"));
+            orders.send("a", acme);
+            List<String> logged = new ArrayList<>();
+            await().until(() -> {
+                assertThatThrownBy(() -> orders.send("b", acme)).isInstanceOf(QueueFullException.class);
+                return logged.addAll(lines.drain());
+            });
+            assertThat(logged)
+                    .singleElement()
+                    .asString()
+                    .startsWith("WARN queue orders refuses sends of tenant acme, which has reached tenantMaxMessages")
+                    .doesNotContain("full");
+        }
+    }
+
     private static ReplicatedQueueStats stats(long ready, long rejected) {
         Map<Setting, Long> settings = new java.util.EnumMap<>(ReplicatedQueueStats.Settings.INITIAL.values());
         settings.put(Setting.MAX_MESSAGES, 2L);
@@ -89,7 +116,7 @@ class FullQueueMonitorTest {
         node.advance(core, 2_000);
         NodeStatus ready = node.status(core);
         assertThat(ready.ready()).isTrue();
-        var monitor = new FullQueueMonitor();
+        var monitor = new FullQueueMonitor(queue -> CompletableFuture.completedFuture(List.of()));
         monitor.check(notReady, List.of(stats(2, 7)), 0);
         monitor.check(ready, List.of(stats(2, 8)), 0);
         assertThat(lines.drain()).as("rejected before the node had caught up").isEmpty();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Tells whether a queue's own limits are why its ready messages wait. Thread-safe. */
 final class DeliveryLimits {
     /** A busy queue has tokens for a moment after each refill, which must not make the answer flicker. */
-    private static final long RATE_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long RATE_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final RaftNode node;
     private final LongSupplier nanoTime;

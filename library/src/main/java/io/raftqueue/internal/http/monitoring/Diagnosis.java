@@ -10,13 +10,15 @@ import org.jspecify.annotations.Nullable;
  * @param failures null unless most deliveries fail
  * @param heldBackBy the limit that keeps ready messages waiting, such as {@code rateLimit=10/s}, or null
  * @param unmovable why dead letters cannot be moved to the dead-letter queue, or null
+ * @param tenants the limits that its tenants have reached
  */
 record Diagnosis(
         @Nullable Blocker blocker,
         @Nullable Failures failures,
         @Nullable String heldBackBy,
-        @Nullable Unmovable unmovable) {
-    static final Diagnosis HEALTHY = new Diagnosis(null, null, null, null);
+        @Nullable Unmovable unmovable,
+        TenantLimits tenants) {
+    static final Diagnosis HEALTHY = new Diagnosis(null, null, null, null, TenantLimits.NONE);
 
     /** What is wrong with a dead-letter queue. */
     enum Unmovable {

@@ -176,6 +176,9 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         if (heldBackBy != null) {
             json.writeStringField("heldBackBy", heldBackBy);
         }
+        if (diagnostics.usesTenants(queue)) {
+            json.writeBooleanField("usesTenants", true);
+        }
         writeRedrives(json, NodeInternals.of(node).runningRedrives(queue.name()));
     }
 

@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,7 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out why queues do not drain, by sampling the messages of those that have blocked messages or failures. It works
+ * Finds out why queues do not drain, by sampling the messages of those that have blocked messages, failures or tenants. It works
  * in the background, because the overview must respond even if the disk or the Raft thread does not. Thread-safe.
  */
 public final class QueueDiagnostics {
@@ -118,6 +120,10 @@ public final class QueueDiagnostics {
         Map<Long, Long> blockingSince = Map.of();
 
         long examinedNanos;
+
+        /** When a tenant was last seen waiting for a limit. */
+        long throttledNanos;
+
         volatile int nextMoveBytes;
         volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
 
@@ -154,7 +160,40 @@ public final class QueueDiagnostics {
     Diagnosis of(QueueStats queue) {
         Observed known = observed.get(queue.name());
         Diagnosis sampled = known == null ? Diagnosis.HEALTHY : known.diagnosis;
-        return new Diagnosis(sampled.blocker(), sampled.failures(), limits.heldBackBy(queue), findUnmovable(queue));
+        String heldBackBy = limits.heldBackBy(queue);
+        if (heldBackBy == null && queue.depth() > 0 && !queue.settings().paused()) {
+            heldBackBy = sampled.tenants().throttled();
+        }
+        return new Diagnosis(
+                sampled.blocker(), sampled.failures(), heldBackBy, findUnmovable(queue), sampled.tenants());
+    }
+
+    /** Whether the queue has tenants, or limits for them. Never blocks. */
+    boolean usesTenants(QueueStats queue) {
+        return statsWithTenants(queue) != null;
+    }
+
+    private @Nullable ReplicatedQueueStats statsWithTenants(QueueStats queue) {
+        RawQueues raw = NodeInternals.of(node).rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue.name());
+        return stats != null && TenantLimits.applyTo(stats) ? stats : null;
+    }
+
+    private TenantLimits findTenantLimits(QueueStats queue, Observed known, long now) {
+        ReplicatedQueueStats stats = statsWithTenants(queue);
+        if (stats == null) {
+            return TenantLimits.NONE;
+        }
+        NodeInternals internals = NodeInternals.of(node);
+        TenantLimits found = TenantLimits.of(
+                stats, internals.largestTenants(queue.name()).join(), internals.refusesSends(queue.name()));
+        if (found.throttled() != null) {
+            known.throttledNanos = now;
+            return found;
+        }
+        boolean refilled = stats.settings().get(Setting.TENANT_RATE_MESSAGES) > 0
+                && now - known.throttledNanos <= DeliveryLimits.RATE_MEMORY_NANOS;
+        return refilled ? found.throttledAs(known.diagnosis.tenants()) : found;
     }
 
     private Diagnosis.@Nullable Unmovable findUnmovable(QueueStats queue) {
@@ -199,7 +238,7 @@ public final class QueueDiagnostics {
         }
         try {
             examineRound(nanoTime.getAsLong());
-        } catch (RaftQueueException e) {
+        } catch (RaftQueueException | CompletionException e) {
             LOG.debug("cannot examine the queues; the node's own health shows why", e);
         } finally {
             running.set(false);
@@ -223,8 +262,12 @@ public final class QueueDiagnostics {
             Diagnosis.Blocker blocker = findBlocker(queue, known, now);
             // The retries of a single blocker are the same problem, not a second one.
             boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
-            known.diagnosis =
-                    new Diagnosis(blocker, explained ? null : findFailures(queue, known.window.getFirst()), null, null);
+            known.diagnosis = new Diagnosis(
+                    blocker,
+                    explained ? null : findFailures(queue, known.window.getFirst()),
+                    null,
+                    null,
+                    findTenantLimits(queue, known, now));
             known.nextMoveBytes = nextMoveBytes(queue);
             if (nanoTime.getAsLong() - now > ROUND_NANOS) {
                 return;
@@ -234,7 +277,7 @@ public final class QueueDiagnostics {
 
     private void onChanged(QueueStats queue, long now) {
         var unusedCount = MovedDeadLetters.count(queue, node); // starts the background count before an operator asks
-        if (queue.blocked() == 0 && queue.failed() == 0) {
+        if (queue.blocked() == 0 && queue.failed() == 0 && !usesTenants(queue)) {
             forget(queue.name());
             return;
         }

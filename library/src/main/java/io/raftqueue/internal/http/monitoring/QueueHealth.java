@@ -54,7 +54,7 @@ final class QueueHealth {
             found.add(refusing.issue(
                     "queue-sends-refused",
                     true,
-                    "Sends with a delay, group, priority, name or key are refused on " + refusing.names() + ": "
+                    "Sends with a delay, group, priority, name, tenant or key are refused on " + refusing.names() + ": "
                             + heapCause(refusing),
                     heapRemedy(refusing)));
         }
@@ -69,7 +69,7 @@ final class QueueHealth {
         }
         var unconsumed = AffectedQueues.of(
                 queues.stream()
-                        .filter(queue -> isUnconsumed(queue, idleTime.apply(queue)))
+                        .filter(queue -> isUnconsumed(queue, idleTime.apply(queue), diagnosis))
                         .toList(),
                 QueueStats::depth);
         if (unconsumed.any()) {
@@ -100,7 +100,7 @@ final class QueueHealth {
         var heldBack = AffectedQueues.of(
                 queues.stream()
                         .filter(queue -> queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
-                                && !isUnconsumed(queue, idleTime.apply(queue))
+                                && !isUnconsumed(queue, idleTime.apply(queue), diagnosis)
                                 && diagnosis.apply(queue).heldBackBy() != null)
                         .toList(),
                 QueueStats::depth);
@@ -211,6 +211,9 @@ final class QueueHealth {
             if (diagnosis.blocker() != null && queue.blocked() > 0) {
                 found.add(blocked(queue, diagnosis.blocker()));
             }
+            if (diagnosis.tenants().refused() != null) {
+                found.add(tenantRefused(queue, diagnosis.tenants().refused()));
+            }
             if (diagnosis.unmovable() != null) {
                 found.add(unmovable(queue, diagnosis.unmovable()));
             }
@@ -225,6 +228,18 @@ final class QueueHealth {
                 "Further failing or blocked queues are not listed here",
                 "Sort the queues by failures or blocked messages, and open one."));
         return first;
+    }
+
+    /** Not critical: the limit does what it is for, and the other tenants are served. */
+    private static HealthIssue tenantRefused(QueueStats queue, String tenant) {
+        return new HealthIssue(
+                "tenant-full",
+                false,
+                queue.name() + " refuses sends of " + tenant,
+                "Other tenants can still send. Add consumers, purge the tenant, or give it more room. \"queue tenants "
+                        + queue.name() + "\" lists the largest.",
+                List.of(queue.name()),
+                0);
     }
 
     private static HealthIssue failing(QueueStats queue, Diagnosis.Failures failures) {
@@ -270,7 +285,8 @@ final class QueueHealth {
                 || (maxBytes > 0 && queue.bytes() >= maxBytes);
     }
 
-    private static boolean isUnconsumed(QueueStats queue, Duration idleTime) {
+    private static boolean isUnconsumed(
+            QueueStats queue, Duration idleTime, Function<QueueStats, Diagnosis> diagnosis) {
         // A low rate limit keeps waiting consumers idle between two deliveries.
         RateLimit rate = queue.settings().rateLimit();
         Duration expectedGap = rate == null ? Duration.ZERO : rate.period().dividedBy(rate.messages());
@@ -279,7 +295,8 @@ final class QueueHealth {
                 && !queue.leasesRefused()
                 && !queue.settings().paused()
                 && queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
-                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0;
+                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0
+                && !diagnosis.apply(queue).tenants().allThrottled();
     }
 
     /**

@@ -13,6 +13,7 @@ import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.text.TenantText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -199,7 +200,7 @@ public final class HeapCapacity implements AutoCloseable {
                     && (sends.isEmpty() || sends.get(i).queue().equals(queue))) {
                 return new OverloadedException("not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
-                        + " used up the share of one tenant in this node's heap: queue " + queue + " takes "
+                        + " " + TenantText.HEAP_SHARE_USED + " in this node's heap: queue " + queue + " takes "
                         + size(usedBy(queue)) + " of " + size(limits.heap())
                         + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
                         + " tenant, set tenantMaxMessages, or give all nodes more heap");

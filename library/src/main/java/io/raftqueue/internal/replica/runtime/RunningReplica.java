@@ -90,7 +90,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private volatile Future<?> deadlineTicks;
 
     private final NodeOptions options;
-    private final FullQueueMonitor fullQueues = new FullQueueMonitor();
+    private final FullQueueMonitor fullQueues = new FullQueueMonitor(this::largestTenants);
     private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
 
     /** Confined to the thread of the event log. */
@@ -412,6 +412,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
         return readBarrier(deadlineNanos).thenCompose(upToDate -> read(() -> core.tenants(queue, limit)));
+    }
+
+    @Override
+    public CompletableFuture<List<TenantStats>> largestTenants(String queue) {
+        return read(() -> core.tenants(queue, LARGEST_TENANTS));
     }
 
     @Override

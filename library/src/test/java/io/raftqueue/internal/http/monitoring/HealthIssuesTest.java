@@ -129,7 +129,7 @@ class HealthIssuesTest {
     @Test
     void aRateLimitExplainsABacklogUntilItsConsumersAreOverdue() {
         QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
-        var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null);
+        var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null, TenantLimits.NONE);
 
         assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(59), queue -> heldBack, queue -> false))
                 .extracting(HealthIssue::description)

@@ -3,15 +3,22 @@ package io.raftqueue.internal.http.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Delivery;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueDiagnosticsTest {
@@ -38,6 +45,71 @@ class QueueDiagnosticsTest {
             await().atMost(Duration.ofSeconds(30)).until(() -> count("later") == expected);
         }
         assertThat(count("orders")).isEqualTo(1);
+    }
+
+    @Test
+    void aRefusedTenantIsNamedUntilItIsPurged() {
+        RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+
+        assertThat(issuesAfterAnIdleHour(diagnostics, 0))
+                .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
+
+        orders.purgeTenant("acme");
+        assertThat(issuesAfterAnIdleHour(diagnostics, 0)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
+    void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
+        RaftQueue<String> orders = withTenantLimit(setting, value);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
+                .containsExactly("No consumers on orders: 2 messages waiting");
+
+        Delivery<String> first = orders.leaseAsync(Duration.ZERO).join();
+        if (setting.equals("tenantRateLimit")) {
+            first.ack();
+        }
+
+        assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
+                .containsExactly(
+                        "orders is held back by " + setting + "=" + value + " for tenant acme: 1 message waiting");
+    }
+
+    private RaftQueue<String> withTenantLimit(String setting, String value) {
+        RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+        orders.changeSettings(Map.of(setting, value));
+        orders.sendAll(List.of("a", "b"), payload -> SendOptions.none().tenant("acme"));
+        return orders;
+    }
+
+    private List<String> issuesAfterAnIdleHour(QueueDiagnostics diagnostics, long oldestAgeMillis) {
+        diagnostics.examine();
+        QueueStats now = node.queueStats("orders");
+        var aged = new QueueStats(
+                "orders",
+                now.depth(),
+                now.leased(),
+                0,
+                now.blocked(),
+                0,
+                0,
+                0,
+                oldestAgeMillis,
+                2,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                now.settings());
+        return QueueHealth.of(List.of(aged), queue -> Duration.ofHours(1), diagnostics::of, queue -> false).stream()
+                .map(HealthIssue::description)
+                .toList();
     }
 
     private void create(String source) {

@@ -1,0 +1,73 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.QueueSetting;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The limits that the tenants of a queue have reached. Each text names the largest such tenant.
+ *
+ * @param refused whose sends are refused and why, such as {@code tenant acme, which has reached tenantMaxMessages=9}, or null
+ * @param throttled the limit for which messages wait, such as {@code tenantMaxLeased=4 for tenant acme}, or null
+ * @param allThrottled whether all available messages wait for such a limit, so that consumers are idle
+ */
+record TenantLimits(@Nullable String refused, @Nullable String throttled, boolean allThrottled) {
+    static final TenantLimits NONE = new TenantLimits(null, null, false);
+
+    private static final QueueSetting RATE_LIMIT = QueueSetting.named("tenantRateLimit");
+
+    /** @param heapFull whether the whole queue has used up its share of the heap, which is reported on its own */
+    static TenantLimits of(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
+        return new TenantLimits(
+                refused(queue, largest, heapFull),
+                throttled(queue, largest),
+                queue.deliveries().tenantsThrottled());
+    }
+
+    /** Whether the queue has tenants, or limits for them. */
+    static boolean applyTo(ReplicatedQueueStats queue) {
+        return queue.deliveries().tenants() > 0
+                || queue.settings().limitsTenantDeliveries()
+                || queue.settings().get(Setting.TENANT_MAX_MESSAGES) > 0;
+    }
+
+    private static @Nullable String refused(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
+        for (TenantStats tenant : largest) {
+            if (tenant.isAt(TenantStats.AT_MAX_MESSAGES)) {
+                return "tenant " + tenant.name() + ", which has reached tenantMaxMessages="
+                        + queue.settings().get(Setting.TENANT_MAX_MESSAGES);
+            } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT) && !heapFull) {
+                return "tenant " + tenant.name() + ", which has used up its share of the heap";
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String throttled(ReplicatedQueueStats queue, List<TenantStats> largest) {
+        long maxLeased = queue.settings().get(Setting.TENANT_MAX_LEASED);
+        String leases = "tenantMaxLeased=" + maxLeased;
+        String rate = RATE_LIMIT.name() + "=" + QueueDefinition.of(queue).text(RATE_LIMIT);
+        for (TenantStats tenant : largest) {
+            if (tenant.isAt(TenantStats.AT_MAX_LEASED) || tenant.isAt(TenantStats.AT_RATE_LIMIT)) {
+                return (tenant.isAt(TenantStats.AT_MAX_LEASED) ? leases : rate) + " for tenant " + tenant.name();
+            }
+        }
+        if (!queue.deliveries().tenantsThrottled()) {
+            return null;
+        }
+        // The messages are those of a small tenant, or have none.
+        if (maxLeased == 0 || queue.deliveries().leased() < maxLeased) {
+            return rate;
+        }
+        return queue.settings().get(Setting.TENANT_RATE_MESSAGES) == 0 ? leases : leases + " or " + rate;
+    }
+
+    /** Returns these limits, but with the throttling of an earlier moment. */
+    TenantLimits throttledAs(TenantLimits earlier) {
+        return new TenantLimits(refused, earlier.throttled, earlier.allThrottled);
+    }
+}
