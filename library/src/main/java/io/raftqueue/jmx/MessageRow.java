@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param contentType the content type set by the sender
  * @param key the idempotency key; empty if there is none, like the following fields
  * @param group the group within which it is delivered in order
- * @param headers the headers, including reserved ones such as {@code :priority}, {@code :name} and {@code :origin}
+ * @param headers the headers, including reserved ones such as {@code :priority}, {@code :name} and {@code :origin},
+ *     and the tenant as {@code raftqueue.tenant}
  * @param payload the text, or Base64 if it is not UTF-8; truncated to 1,000 characters
  */
 public record MessageRow(

@@ -145,7 +145,7 @@ record NodeBean(RaftNode node) implements NodeMXBean {
         return table.lines();
     }
 
-    private static String age(Duration age) {
+    static String age(Duration age) {
         if (age.toDays() > 1) {
             return age.toDays() + "d";
         } else if (age.toHours() > 1) {

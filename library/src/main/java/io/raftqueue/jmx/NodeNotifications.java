@@ -65,7 +65,6 @@ final class NodeNotifications implements NodeListener {
 
     @Override
     public void queueFull(String queue) {
-        sender.emit("queue.full", "queue " + queue + " is full: sends are refused");
         queueFullAction.accept(queue);
     }
 

@@ -8,6 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.TenantStatus;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.CurrentCaller;
@@ -20,6 +21,7 @@ import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.ErrorPattern;
+import io.raftqueue.internal.text.TenantText;
 import io.raftqueue.internal.text.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -420,6 +422,31 @@ final class QueueBean implements QueueMXBean {
                         + " leased, from message " + consumer.firstId())
                 .map(MessageRow::asText)
                 .toList();
+    }
+
+    @Override
+    public List<String> tenants(int n) {
+        int limit = limit(n);
+        var table = new TextTable("TENANT", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "STATE");
+        for (TenantStatus tenant : PlainErrors.call(() -> queue().tenants(limit))) {
+            table.add(
+                    MessageRow.asText(tenant.name()),
+                    tenant.ready(),
+                    tenant.leased(),
+                    tenant.delayed(),
+                    tenant.dead(),
+                    tenant.ready() == 0 ? "-" : NodeBean.age(tenant.oldestAge()),
+                    TenantText.limits(tenant.throttledBy(), tenant.refusedBy()));
+        }
+        return table.lines();
+    }
+
+    @Override
+    public long purgeTenant(String tenant) {
+        if (tenant.equals(DescribedBean.PREFILLED_TEXT)) {
+            throw new IllegalArgumentException("nothing was purged: the tenant is still the console's placeholder");
+        }
+        return PlainErrors.call(() -> queue().purgeTenant(tenant));
     }
 
     @Override

@@ -102,7 +102,7 @@ public interface QueueMXBean {
     @Description("Messages removed by purges since the queue was created")
     long getPurged();
 
-    @Description("Messages rejected because the queue was full, since it was created")
+    @Description("Messages rejected because the queue or their tenant was full, since it was created")
     long getRefused();
 
     @Description("Messages accepted per second, over about the last ten seconds")
@@ -281,6 +281,31 @@ public interface QueueMXBean {
     @Impact(Impact.Kind.READS)
     default List<String> consumers() {
         throw new UnsupportedOperationException("consumers");
+    }
+
+    /**
+     * Lists the {@linkplain io.raftqueue.RaftQueue#tenants tenants} with the most messages.
+     *
+     * @return the lines of a table for people, the headings first; its layout may change
+     * @since 0.5.0
+     */
+    @Description("Lists the tenants with the most messages, and the limits that they have reached")
+    @Impact(Impact.Kind.READS)
+    default List<String> tenants(@Description("The maximum number of tenants to list, up to 1000; 0 lists 100") int n) {
+        throw new UnsupportedOperationException("tenants");
+    }
+
+    /**
+     * Purges one tenant like {@link io.raftqueue.RaftQueue#purgeTenant}. Refuses the name {@code String}, which consoles fill
+     * in.
+     *
+     * @since 0.5.0
+     */
+    @Description(
+            "Permanently deletes ALL ready and delayed messages of one tenant, without asking, and returns their number")
+    @Impact(Impact.Kind.DELETES)
+    default long purgeTenant(@Description("The name of the tenant, as tenants shows it") String tenant) {
+        throw new UnsupportedOperationException("purgeTenant");
     }
 
     @Description("Permanently deletes one message, unless it is leased")

@@ -9,6 +9,7 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
+import io.raftqueue.SendOptions;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.replica.LoggedLines;
@@ -130,8 +131,8 @@ class ConsoleTest {
             }
         }
 
-        softly.assertThat(worked).contains("browse", "browseDead", "browseDeadMoved", "errors", "redrive");
-        softly.assertThat(worked).doesNotContain("send", "join", "remove", "lead");
+        softly.assertThat(worked).contains("browse", "browseDead", "browseDeadMoved", "errors", "redrive", "tenants");
+        softly.assertThat(worked).doesNotContain("send", "purgeTenant", "join", "remove", "lead");
         softly.assertAll();
     }
 
@@ -161,6 +162,30 @@ class ConsoleTest {
                         line -> assertThat(line).matches(name + "-dead\\|1\\|0\\|0\\|0\\|\\w+"));
         assertThat(table[1].indexOf("paused")).isEqualTo(table[0].indexOf("STATE"));
         assertThat(SERVER.getAttribute(queueBean(), "DeadTotal")).isEqualTo(2L);
+    }
+
+    @Test
+    void tenantsAreListedWithTheirLimitsAndPurged() throws JMException {
+        orders.changeSettings(Map.of("tenantMaxLeased", "1", "tenantMaxMessages", "3"));
+        orders.sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().tenant("acme"));
+        orders.send("d", SendOptions.none().tenant("<html>"));
+        assertThat(orders.leaseAsync(WAIT).join().payload()).isEqualTo("a");
+        ObjectName bean = queueBean();
+
+        assertThat(cells(invoke(bean, "tenants", 0)))
+                .map(line -> line.replaceAll("\\|\\d+[a-z]+", "|age"))
+                .containsExactly(
+                        "TENANT|READY|LEASED|DELAYED|DEAD|OLDEST|STATE",
+                        "acme|2|1|0|0|age|throttled by tenantMaxLeased, refused by tenantMaxMessages",
+                        "<html>|1|0|0|0|age");
+        assertThat((String[]) invoke(bean, "tenants", 0)).noneMatch(line -> line.startsWith("<html>"));
+        assertThat(((CompositeData[]) invoke(bean, "browse", 1))[0].get("headers"))
+                .isEqualTo("{raftqueue.tenant=acme}");
+        try (var log = new LoggedLines("io.raftqueue.jmx")) {
+            assertThat(invoke(bean, "purgeTenant", "acme")).isEqualTo(2L);
+            assertThat(log.drain()).containsExactly("WARN JMX purgeTenant of " + bean + " with [acme] returned: 2");
+        }
+        assertThat(orders.browse(9)).map(Message::payload).containsExactly("d");
     }
 
     @Test
@@ -203,10 +228,10 @@ class ConsoleTest {
         List<MBeanOperationInfo> all =
                 Arrays.asList(SERVER.getMBeanInfo(queueBean()).getOperations());
 
-        assertThat(all.subList(all.size() - 4, all.size()))
+        assertThat(all.subList(all.size() - 5, all.size()))
                 .allMatch(operation -> operation.getDescription().startsWith("Permanently deletes"))
                 .map(MBeanOperationInfo::getName)
-                .containsExactly("cancel", "delete", "purge", "purgeDead");
+                .containsExactly("cancel", "delete", "purge", "purgeDead", "purgeTenant");
     }
 
     @Test
