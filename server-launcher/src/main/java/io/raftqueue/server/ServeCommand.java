@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
             "       queue import [--to=QUEUE] < lines.json",
             "       queue send|receive|peek|tail|search|work QUEUE ...",
             "       queue list|set|dead|errors|requeue|move|purge|delete ...",
-            "       queue edit|release|remove QUEUE ID, queue consumers QUEUE",
+            "       queue edit|release|remove QUEUE ID, queue consumers|tenants QUEUE",
             "       queue context|completion"
         },
         description = "Run a node of RaftQueue, a durable FIFO queue replicated with Raft, with HTTP and JMX "

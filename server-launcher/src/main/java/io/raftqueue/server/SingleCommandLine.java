@@ -8,6 +8,7 @@ import io.raftqueue.server.client.admin.BackupCommand;
 import io.raftqueue.server.client.admin.MembersCommand;
 import io.raftqueue.server.client.admin.MessageCommands;
 import io.raftqueue.server.client.admin.QueueCommands;
+import io.raftqueue.server.client.admin.TenantsCommand;
 import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
 import io.raftqueue.server.client.messages.PeekCommand;
@@ -65,6 +66,7 @@ final class SingleCommandLine implements ServerOptions.Program {
             MessageCommands.Release.class,
             MessageCommands.Remove.class,
             MessageCommands.Consumers.class,
+            TenantsCommand.class,
             QueueCommands.Move.class,
             QueueCommands.Purge.class,
             QueueCommands.Delete.class,

@@ -27,6 +27,7 @@ final class OptionProbes {
     private static final SendOptions NONE = SendOptions.none();
     private static final SendOptions KEYED = NONE.key("k");
     private static final SendOptions GROUPED = NONE.group("g");
+    private static final SendOptions TENANT = NONE.tenant("t");
     private static final SendOptions KEEPING = NONE.name("n").keepExisting(true);
     private static final Duration LONG = Duration.ofHours(5);
 
@@ -45,8 +46,9 @@ final class OptionProbes {
             case "send.priority" -> option(NONE.priority(5), Arrived::priority);
             case "send.at" -> option(NONE.at(Instant.now().plus(LONG)), Arrived::state);
             case "send.keepExisting" -> option(KEEPING, Arrived::keepExisting);
-            case "maxMessages" -> setting(Map.of(row, "1"), Arrived::capacity);
-            case "maxBytes" -> setting(Map.of(row, "" + PAYLOAD.length()), Arrived::capacity);
+            case "send.tenant" -> option(TENANT, Arrived::tenant);
+            case "maxMessages" -> setting(Map.of(row, "1"), message -> message.capacity(NONE));
+            case "maxBytes" -> setting(Map.of(row, "" + PAYLOAD.length()), message -> message.capacity(NONE));
             case "maxDeliveries" -> setting(Map.of(row, "3"), alive(Arrived::deliveriesLeft));
             case "lease" ->
                 setting(
@@ -66,6 +68,13 @@ final class OptionProbes {
             // It concerns only SQS: a lease must still get one message of the group.
             case "pipelinedReceives" ->
                 new Probe(GROUPED, Map.of(row, "true"), false, alive(message -> message.leasedOfTwo(GROUPED)));
+            case "tenantMaxLeased" ->
+                new Probe(TENANT, Map.of(row, "1"), false, alive(message -> message.leasedOfTwo(TENANT)));
+            case "tenantRateLimit" ->
+                new Probe(TENANT, Map.of(row, "1/h"), true, alive(message -> message.leasedOfTwo(TENANT)));
+            case "tenantMaxMessages" -> new Probe(TENANT, Map.of(row, "1"), false, message -> message.capacity(TENANT));
+            // It concerns only sends over SQS: a tenant from elsewhere must stay as it is.
+            case "fairReceives" -> new Probe(TENANT, Map.of(row, "true"), false, Arrived::tenant);
             default -> throw new AssertionError("add a probe for " + row);
         };
     }
@@ -134,6 +143,13 @@ final class OptionProbes {
             return word(status().message().priority() == 5, lease().id() == id, "first");
         }
 
+        String tenant() {
+            return word(
+                    "t".equals(status().message().tenant()),
+                    queue.tenants(9).stream().anyMatch(tenant -> tenant.name().equals("t")),
+                    "listed");
+        }
+
         String keepExisting() {
             if (!queue.submit("next", KEEPING).stored()) {
                 return "kept";
@@ -156,9 +172,9 @@ final class OptionProbes {
             return timeToLive == null ? "none" : hours(timeToLive);
         }
 
-        String capacity() {
+        String capacity(SendOptions options) {
             try {
-                queue.send("x");
+                queue.send("x", options);
                 return "free";
             } catch (QueueFullException e) {
                 return "full";

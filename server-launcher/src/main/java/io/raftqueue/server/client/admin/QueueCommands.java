@@ -4,8 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.text.TenantName;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -106,7 +109,8 @@ public final class QueueCommands {
                 remarks.add(overview.path("blocked").asLong() + " blocked");
             }
             if (overview.has("heldBackBy")) {
-                remarks.add("held back by " + overview.path("heldBackBy").asText());
+                remarks.add("held back by "
+                        + Output.escapeControls(overview.path("heldBackBy").asText()));
             }
             if (overview.has("redriving")) {
                 remarks.add("redriving");
@@ -271,7 +275,7 @@ public final class QueueCommands {
     /** Removes the messages of a queue. */
     @Command(
             name = "purge",
-            customSynopsis = "queue purge QUEUE [--dead] [--yes] [OPTIONS]",
+            customSynopsis = "queue purge QUEUE [--dead | --tenant=NAME] [--yes] [OPTIONS]",
             description =
                     "Delete all ready, delayed and leased messages. A consumer can finish a leased message, but it is "
                             + "not redelivered, and the result does not count it. Dead letters are kept.",
@@ -279,6 +283,9 @@ public final class QueueCommands {
     public static final class Purge extends SingleQueueCommand {
         @Option(names = "--dead", description = "Delete the dead letters instead.")
         private boolean dead;
+
+        @Option(names = "--tenant", paramLabel = "NAME", description = "Delete only the messages of this tenant.")
+        private @Nullable String tenant;
 
         @Mixin
         private final Confirmation question = new Confirmation();
@@ -289,6 +296,12 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient.checkQueue(queue);
+            long purged = tenant == null ? purgeQueue() : purgeTenant(tenant);
+            print(server.output(), "messages removed", "purged", purged);
+            return purged == 0 ? CommandFailure.NOT_FOUND : 0;
+        }
+
+        private long purgeQueue() throws InterruptedException {
             long purged = 0;
             try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT, "admin")) {
                 QueueClient.Counts counts = client.counts(queue);
@@ -299,8 +312,39 @@ public final class QueueCommands {
                     purged = client.purge(queue, dead);
                 }
             }
-            print(server.output(), "messages removed", "purged", purged);
-            return purged == 0 ? CommandFailure.NOT_FOUND : 0;
+            return purged;
+        }
+
+        private long purgeTenant(String name) throws InterruptedException {
+            if (dead) {
+                throw CommandFailure.usage(
+                        "--dead removes the dead letters of all tenants: omit either it or --tenant");
+            }
+            try {
+                TenantName.checked(name);
+            } catch (IllegalArgumentException e) {
+                throw CommandFailure.usage("--tenant is not usable: " + CommandFailure.oneLine(e));
+            }
+            ClusterClient cluster = server.connect();
+            try (QueueClient client = QueueClient.open(cluster, QueueClient.RETRY_TIMEOUT, "admin")) {
+                JsonNode largest = TenantsCommand.largest(cluster, queue, TenantStats.MAX_LISTED);
+                String messages = largest.size() == TenantStats.MAX_LISTED ? "all messages" : null;
+                for (JsonNode each : largest) {
+                    if (each.path("name").asText().equals(name)) {
+                        long leased = each.path("leased").asLong();
+                        long count = each.path("ready").asLong()
+                                + each.path("delayed").asLong()
+                                + leased;
+                        messages = count + " messages" + (leased == 0 ? "" : " (" + leased + " of them leased)");
+                    }
+                }
+                if (messages == null && !question.isAnswered()) {
+                    return 0;
+                }
+                question.confirm("remove " + Objects.requireNonNullElse(messages, "0 messages") + " of tenant "
+                        + Output.escapeControls(name) + " from " + queue + "?");
+                return client.purgeTenant(queue, name);
+            }
         }
     }
 
@@ -388,8 +432,9 @@ public final class QueueCommands {
                                     + " paused=false\" resumes it");
                 } else if (moved < max && reader.signalExitCode() == 0 && client.isHeldBack(from)) {
                     server.output()
-                            .note("more messages remain: the rateLimit or maxLeased of " + from
-                                    + " also applies to a move, so unset it with \"queue set\"");
+                            .note(
+                                    "more messages remain: the rateLimit or maxLeased of " + from
+                                            + ", or that of its tenants, also applies to a move, so unset it with \"queue set\"");
                 }
                 return reader.signalExitCode() != 0
                         ? reader.signalExitCode()

@@ -49,6 +49,10 @@ public record Leased(EncodedMessage message, String receipt, int deliveryCount) 
         return message.headers().get(ReservedHeaders.NAME);
     }
 
+    public @Nullable String tenant() {
+        return ReservedHeaders.tenant(message.headers());
+    }
+
     public int priority() {
         return ReservedHeaders.priority(message.headers().get(ReservedHeaders.PRIORITY));
     }

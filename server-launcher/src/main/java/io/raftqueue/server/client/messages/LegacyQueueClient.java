@@ -40,6 +40,9 @@ final class LegacyQueueClient implements QueueClient {
     /** Shorter than the read timeouts of proxies. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
+    /** A node responds only after the last step. */
+    private static final Duration TENANT_PURGE_TIMEOUT = Duration.ofMinutes(10);
+
     private static final Duration WORKER_WAIT = Duration.ofSeconds(2);
     private static final Duration WORKER_RETRY_TIMEOUT = Duration.ofMinutes(10);
     private static final long WORKER_PAUSE_MILLIS = 500;
@@ -244,6 +247,19 @@ final class LegacyQueueClient implements QueueClient {
     public long purge(String queue, boolean dead) throws InterruptedException {
         String path = ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : "");
         return once.delete(path).json().path("purged").asLong();
+    }
+
+    @Override
+    public long purgeTenant(String queue, String tenant) throws InterruptedException {
+        if (tenant.equals(".") || tenant.equals("..")) { // a proxy could resolve the path to that of the whole queue
+            throw CommandFailure.runtime("tenant " + tenant
+                    + " cannot be part of a URL; nothing was purged: set --server to a node instead of a proxy");
+        }
+        return once.delete(ClusterClient.queue(queue) + "/tenants/" + ClusterClient.encoded(tenant))
+                .extendTimeout(TENANT_PURGE_TIMEOUT)
+                .json()
+                .path("purged")
+                .asLong();
     }
 
     @Override

@@ -24,7 +24,10 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Causes;
@@ -106,8 +109,8 @@ final class LibraryQueueClient implements QueueClient {
             try {
                 return sendAll(handle, batch);
             } catch (QueueFullException e) {
-                if (handle.node().queueStats(queue) == null) {
-                    throw e; // there are too many queues
+                if (e.tenant() != null || handle.node().queueStats(queue) == null) {
+                    throw e; // it is the tenant that is full, or there are too many queues
                 }
                 throw new QueueFullException(
                         e.getMessage() + "; use \"queue set\" to raise maxMessages or maxBytes", e);
@@ -261,7 +264,9 @@ final class LibraryQueueClient implements QueueClient {
         if (stats == null) {
             return batch.size();
         }
-        long messages = free(stats.settings().maxMessages(), stats.depth() + stats.leased() + stats.delayed()) / 2;
+        long stored = stats.depth() + stats.leased() + stats.delayed(); // which may all be one tenant's
+        long maxOfTenant = allSettings(target, stats).get(Setting.TENANT_MAX_MESSAGES);
+        long messages = Math.min(free(stats.settings().maxMessages(), stored), free(maxOfTenant, stored)) / 2;
         long bytes = free(stats.settings().maxBytes(), stats.bytes()) / 2;
         int count = 0;
         for (Leased leased : batch) {
@@ -272,6 +277,10 @@ final class LibraryQueueClient implements QueueClient {
             count++;
         }
         return Math.max(1, count);
+    }
+
+    private static ReplicatedQueueStats.Settings allSettings(RaftQueue<EncodedMessage> handle, QueueStats stats) {
+        return NodeSettings.of(handle.node()).definition(stats).settings();
     }
 
     private static long free(long limit, long used) {
@@ -296,6 +305,11 @@ final class LibraryQueueClient implements QueueClient {
     @Override
     public long purge(String queue, boolean dead) throws InterruptedException {
         return call(queue, handle -> dead ? handle.deadLetters().purge() : handle.purge());
+    }
+
+    @Override
+    public long purgeTenant(String queue, String tenant) throws InterruptedException {
+        return call(queue, handle -> handle.purgeTenant(tenant));
     }
 
     @Override
@@ -352,10 +366,13 @@ final class LibraryQueueClient implements QueueClient {
     @Override
     public boolean isHeldBack(String queue) {
         QueueStats stats = handle(queue).node().queueStats(queue);
-        return stats != null
-                && !stats.settings().paused()
-                && stats.depth() > stats.blocked()
-                && (stats.settings().rateLimit() != null || stats.settings().maxLeased() > 0);
+        if (stats == null || stats.settings().paused()) {
+            return false;
+        }
+        ReplicatedQueueStats.Settings settings = allSettings(handle(queue), stats);
+        // A client sees the messages that wait for a tenant's limit as blocked.
+        long waiting = settings.limitsTenantDeliveries() ? stats.depth() : stats.depth() - stats.blocked();
+        return waiting > 0 && settings.limitsDeliveries();
     }
 
     @Override

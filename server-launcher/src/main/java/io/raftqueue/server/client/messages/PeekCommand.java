@@ -183,13 +183,18 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
         private ClusterClient client;
         private final String path;
         private final boolean dead;
-        private boolean headerPrinted;
+        private final MessageTable table;
 
         Pager(ClusterClient client, String queue, @Nullable String state) {
             this.client = client;
             this.dead = "dead".equals(state);
             this.path = ClusterClient.queue(queue) + "/messages?"
                     + (state == null ? "" : "state=" + ClusterClient.encoded(state) + "&");
+            this.table = new MessageTable(
+                    dead
+                            ? List.of("ID", "AGE", "DELIVERIES", "REASON", "ERROR", "BODY")
+                            : List.of("ID", "AGE", "STATE", "DELIVERIES", "PRIORITY", "NAME", "BODY"),
+                    this::row);
         }
 
         /** Returns the id that follows the last of these messages. */
@@ -275,22 +280,7 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
         }
 
         void print(Output out, List<ReceivedMessage> page) {
-            if (out.isJson()) {
-                out.lines(page.stream().map(ReceivedMessage::json).toList());
-                return;
-            }
-            var rows = new ArrayList<List<String>>();
-            if (!headerPrinted && !page.isEmpty()) {
-                headerPrinted = true;
-                rows.add(
-                        dead
-                                ? List.of("ID", "AGE", "DELIVERIES", "REASON", "ERROR", "BODY")
-                                : List.of("ID", "AGE", "STATE", "DELIVERIES", "PRIORITY", "NAME", "BODY"));
-            }
-            page.forEach(message -> rows.add(row(message)));
-            if (!rows.isEmpty()) {
-                out.lines(Output.table(rows));
-            }
+            table.print(out, page);
         }
 
         private List<String> row(ReceivedMessage message) {

@@ -81,6 +81,9 @@ public interface QueueClient extends AutoCloseable {
     /** Removes the messages or the dead letters, and returns their number. */
     long purge(String queue, boolean dead) throws InterruptedException;
 
+    /** Removes the ready and delayed messages of one tenant, and returns their number. It may take many seconds. */
+    long purgeTenant(String queue, String tenant) throws InterruptedException;
+
     /**
      * Starts a worker that extends its leases for as long as its jobs run.
      *
@@ -98,7 +101,7 @@ public interface QueueClient extends AutoCloseable {
         return false;
     }
 
-    /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
+    /** Whether the queue had ready messages and a limit on its deliveries or those of its tenants at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {
         return false;
     }

@@ -41,6 +41,9 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
     @Option(names = "--group", paramLabel = "GROUP", description = "The exact group.")
     private @Nullable String group;
 
+    @Option(names = "--tenant", paramLabel = "NAME", description = "The exact tenant.")
+    private @Nullable String tenant;
+
     @Option(
             names = "--name",
             paramLabel = "NAME",
@@ -72,13 +75,14 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
         String criteria = parameter("text", text)
                 + parameter("key", key)
                 + parameter("group", group)
+                + parameter("tenant", tenant)
                 + parameter("name", name)
                 + parameter("header", header)
                 + parameter("error", error)
                 + parameter("state", state);
         if ((id == null) == criteria.isEmpty()) {
             throw CommandFailure.usage(
-                    "specify either --id, or what to search for: TEXT, --key, --group, --name or --header");
+                    "specify either --id, or what to search for: TEXT, --key, --group, --tenant, --name or --header");
         }
         if (id != null && moved.isSet()) {
             throw CommandFailure.usage(
@@ -143,36 +147,22 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
     }
 
     private int printMatches(Scan scan, Output out) throws InterruptedException {
-        boolean[] first = {true};
-        int shown = scan.forEachPage(max, page -> {
-            print(out, page, first[0]);
-            first[0] = false;
-        });
+        var table = new MessageTable(List.of("ID", "AGE", "STATE", "KEY", "GROUP", "BODY"), SearchCommand::row);
+        int shown = scan.forEachPage(max, page -> table.print(out, page));
         if (scan.hasNext()) {
             out.note("stopped after " + shown + " matches, and there may be more: raise --max");
         }
         return shown;
     }
 
-    private static void print(Output out, List<ReceivedMessage> page, boolean withHeader) {
-        if (out.isJson()) {
-            out.lines(page.stream().map(ReceivedMessage::json).toList());
-            return;
-        }
-        var rows = new ArrayList<List<String>>();
-        if (withHeader) {
-            rows.add(List.of("ID", "AGE", "STATE", "KEY", "GROUP", "BODY"));
-        }
-        for (ReceivedMessage message : page) {
-            rows.add(List.of(
-                    message.id(),
-                    message.ago("sentAt"),
-                    message.text("state"),
-                    Output.orDash(Output.escapeControls(message.text("key"))),
-                    Output.orDash(Output.escapeControls(message.text("group"))),
-                    message.displayText(false)));
-        }
-        out.lines(Output.table(rows));
+    private static List<String> row(ReceivedMessage message) {
+        return List.of(
+                message.id(),
+                message.ago("sentAt"),
+                message.text("state"),
+                Output.orDash(Output.escapeControls(message.text("key"))),
+                Output.orDash(Output.escapeControls(message.text("group"))),
+                message.displayText(false));
     }
 
     /** Looks up a name in the queue's index, without a scan. */

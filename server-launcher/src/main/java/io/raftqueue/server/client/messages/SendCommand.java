@@ -71,6 +71,12 @@ public final class SendCommand implements Callable<Integer> {
             description = "Message group. Messages in a group are processed one at a time.")
     private @Nullable String group;
 
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "Tenant. The tenants of a queue share its consumers fairly.")
+    private @Nullable String tenant;
+
     @Option(names = "--delay", paramLabel = "TIME", description = "Delay delivery by this duration, such as 5m.")
     private @Nullable String delay;
 
@@ -230,7 +236,7 @@ public final class SendCommand implements Callable<Integer> {
         }
     }
 
-    /** Adds priority, name and time. */
+    /** Adds priority, name, tenant and time. */
     private SendOptions withSchedule(SendOptions options) {
         if (keepExisting && name == null) {
             throw CommandFailure.usage("--keep-existing needs --name: it keeps the waiting message of that name");
@@ -238,6 +244,7 @@ public final class SendCommand implements Callable<Integer> {
         try {
             SendOptions all = options.priority(priority).keepExisting(keepExisting);
             all = name == null ? all : all.name(name);
+            all = tenant == null ? all : all.tenant(tenant);
             return at == null ? all : all.at(Timestamps.parse("--at", at));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(CommandFailure.oneLine(e));

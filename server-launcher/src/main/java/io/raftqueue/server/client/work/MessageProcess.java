@@ -66,6 +66,7 @@ final class MessageProcess {
         environment.put("MESSAGE_CONTENT_TYPE", message.contentType());
         put(environment, "MESSAGE_KEY", message.key());
         put(environment, "MESSAGE_GROUP", leased.group());
+        put(environment, "MESSAGE_TENANT", leased.tenant());
         put(environment, "MESSAGE_NAME", leased.name());
         put(environment, "MESSAGE_PRIORITY", leased.priority() == 0 ? null : Integer.toString(leased.priority()));
         new TreeMap<>(leased.headers())

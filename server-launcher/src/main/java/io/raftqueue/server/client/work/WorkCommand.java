@@ -45,8 +45,8 @@ import picocli.CommandLine.Spec;
         customSynopsis = "queue work QUEUE [--parallel=N] [OPTIONS] -- COMMAND [ARGUMENT ...]",
         description = {
             "Run a command for each message. The body is passed on stdin. The environment has MESSAGE_ID,"
-                    + " MESSAGE_QUEUE, MESSAGE_DELIVERIES, MESSAGE_KEY, MESSAGE_GROUP, and one variable per header,"
-                    + " such as MESSAGE_HEADER_SOURCE.",
+                    + " MESSAGE_QUEUE, MESSAGE_DELIVERIES, MESSAGE_KEY, MESSAGE_GROUP, MESSAGE_TENANT, and one"
+                    + " variable per header, such as MESSAGE_HEADER_SOURCE.",
             "",
             "Exit code 0 acks the message and 100 dead-letters it. Any other exit code redelivers it with"
                     + " backoff; \"queue dead\" shows the end of the command's stderr.",
