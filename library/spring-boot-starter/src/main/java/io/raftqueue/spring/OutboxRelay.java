@@ -32,7 +32,7 @@ import org.springframework.jdbc.BadSqlGrammarException;
  * and deletes them in the same transaction, so a crash at any point leaves them for the next round of any instance.
  *
  * <p>A row that can never be sent is parked. After any other failure its queue is skipped for one poll interval, so a
- * full or forbidden queue holds up no other.
+ * full or forbidden queue holds up no other. If the queue has refused only one tenant, only that tenant is skipped.
  */
 final class OutboxRelay {
     private static final Logger LOG = LoggerFactory.getLogger(OutboxRelay.class);
@@ -111,6 +111,7 @@ final class OutboxRelay {
         volatile boolean abandoned;
 
         private final Map<String, Long> skippedSince = new HashMap<>();
+        private final RefusedTenants refusedTenants = new RefusedTenants();
         private boolean clusterUnreachable;
         private long nextWarning = System.nanoTime();
 
@@ -159,10 +160,11 @@ final class OutboxRelay {
 
         private boolean relayBatch() {
             skippedSince.values().removeIf(since -> System.nanoTime() - since >= pollInterval.toNanos());
+            refusedTenants.expire(pollInterval);
             Set<String> excluded = new HashSet<>(configurer.pending());
             excluded.addAll(skippedSince.keySet());
             Map<String, List<OutboxRow>> byQueue = new LinkedHashMap<>();
-            for (OutboxRow row : table.claim(batchSize, excluded)) {
+            for (OutboxRow row : table.claim(batchSize, excluded, refusedTenants)) {
                 byQueue.computeIfAbsent(row.queue(), queue -> new ArrayList<>()).add(row);
             }
             if (abandoned) {
@@ -191,7 +193,8 @@ final class OutboxRelay {
             boolean refused = failure instanceof IllegalArgumentException
                     || failure instanceof MessageTooLargeException
                     || failure instanceof KeyReusedException;
-            if (rows.size() > 1 && (refused || failure instanceof QueueFullException)) {
+            boolean oneTenant = RefusedTenants.concernsOneTenant(failure, first);
+            if (rows.size() > 1 && (refused || oneTenant || failure instanceof QueueFullException)) {
                 // A batch is atomic: bisect it to find the row at fault, or the part that fits.
                 int half = rows.size() / 2;
                 return relay(rows.subList(0, half)) && relay(rows.subList(half, rows.size()));
@@ -200,6 +203,10 @@ final class OutboxRelay {
                 LOG.error("outbox row {} for queue {} is parked: {}", first.id(), first.queue(), failure.getMessage());
                 table.park(first, failure.toString());
                 return true;
+            }
+            if (oneTenant && refusedTenants.add(first)) {
+                warn("the outbox rows of one tenant of queue " + first.queue() + " will be retried", failure);
+                return false;
             }
             clusterUnreachable |= failure instanceof NoLeaderException || failure instanceof OutcomeUnknownException;
             skippedSince.put(first.queue(), System.nanoTime());

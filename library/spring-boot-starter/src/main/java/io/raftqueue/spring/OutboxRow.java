@@ -1,15 +1,18 @@
 package io.raftqueue.spring;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +34,22 @@ record OutboxRow(
     private static final ObjectMapper JSON =
             new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
-    /** The stored form of the options. Times are in ISO 8601. */
+    /** How the options of a row with a tenant begin. */
+    static final String TENANT_PREFIX = "{\"tenantKey\":\"";
+
+    /** The length of a {@linkplain #tenantKey(String) tenant key}: the prefix and a UUID. */
+    static final int TENANT_KEY_LENGTH = TENANT_PREFIX.length() + 36;
+
+    /**
+     * The stored form of the options. Times are in ISO 8601.
+     *
+     * @param tenantKey a digest of the queue and the tenant, whose name is among the headers. It comes first and has a fixed
+     *     length, so that SQL can select by tenant in a table that has no column for it, whatever its collation
+     */
     @JsonInclude(JsonInclude.Include.NON_NULL)
+    @JsonPropertyOrder("tenantKey")
     record Options(
+            @Nullable String tenantKey,
             @Nullable Map<String, String> headers,
             @Nullable String group,
             @Nullable String delay,
@@ -51,9 +67,21 @@ record OutboxRow(
         return options.name() == null ? null : queue + " name " + options.name();
     }
 
-    static String toJson(SendOptions options) {
+    /** Returns what the rows of one tenant in one queue share, from the start of their options; null without a tenant. */
+    static @Nullable String tenantKey(String options) {
+        return options.startsWith(TENANT_PREFIX) && options.length() >= TENANT_KEY_LENGTH
+                ? options.substring(0, TENANT_KEY_LENGTH)
+                : null;
+    }
+
+    static String toJson(String queue, SendOptions options) {
+        String tenant = options.tenant();
         try {
             return JSON.writeValueAsString(new Options(
+                    tenant == null
+                            ? null
+                            : UUID.nameUUIDFromBytes((queue + " " + tenant).getBytes(StandardCharsets.UTF_8))
+                                    .toString(),
                     options.headers(),
                     options.group(),
                     Objects.toString(options.delay(), null),

@@ -14,12 +14,16 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +53,7 @@ final class OutboxTable {
     private static final String DEFAULT_NAME = "raftqueue_outbox";
     private static final String COLUMNS = "seq, id, queue, order_key, content_type, payload, options";
     private static final String WRITTEN_COLUMNS = "id, queue, order_key, content_type, payload, options";
+    private static final String TENANT_KEY = "SUBSTRING(options, 1, " + OutboxRow.TENANT_KEY_LENGTH + ")";
     private static final int CREATE_ATTEMPTS = 3;
 
     /** The {@code seq} of no row, for trying a statement. */
@@ -225,7 +230,7 @@ final class OutboxTable {
     void insert(String queue, EncodedPayload payload, SendOptions options) {
         OutboxDialect dialect = dialect();
         String orderKey = OutboxRow.orderKeyOf(queue, options);
-        String json = dialect.options(OutboxRow.toJson(options));
+        String json = dialect.options(OutboxRow.toJson(queue, options));
         byte[] bytes = payload.bytes();
         dialect.checkSize(
                 jdbc,
@@ -330,11 +335,16 @@ final class OutboxTable {
         }
     }
 
+    List<OutboxRow> claim(int limit, Set<String> excludedQueues) {
+        return claim(limit, excludedQueues, new RefusedTenants());
+    }
+
     /**
      * Locks up to {@code limit} rows that no other relay holds and that can be sent now, and returns those of each queue
-     * in order. It looks only at the start of the table or of each queue, so its cost does not grow with a backlog.
+     * in order. It looks only at the start of the table or of each queue, so its cost does not grow with a backlog, except
+     * with that of a refused tenant, which no index leads past.
      */
-    List<OutboxRow> claim(int limit, Set<String> excludedQueues) {
+    List<OutboxRow> claim(int limit, Set<String> excludedQueues, RefusedTenants refused) {
         if (!excludedQueues.isEmpty() && !indexed) {
             findIndex();
         }
@@ -342,40 +352,104 @@ final class OutboxTable {
         if (byQueue) {
             dialect().preferIndexOrder(jdbc);
         }
-        var search = new Search(limit, excludedQueues);
-        while (search.takenKeys.size() + search.takenRows.size() < MAX_SKIPPED) {
+        var search = new Search(limit, excludedQueues, refused);
+        int refusedKeys = search.skipped();
+        while (search.skipped() - refusedKeys < MAX_SKIPPED) {
             List<Candidate> candidates = byQueue ? search.nextQueues() : search.oldest();
-            List<OutboxRow> rows = lockInOrder(candidates);
+            List<OutboxRow> rows = lockInOrder(search.withoutSkippedPredecessors(candidates));
             if (!rows.isEmpty() || candidates.isEmpty()) {
                 return rows;
             }
-            for (Candidate candidate : candidates) {
-                if (candidate.orderKey() == null) {
-                    search.takenRows.add(candidate.seq());
-                } else {
-                    search.takenKeys.add(candidate.orderKey());
-                }
-            }
+            candidates.forEach(search::skip);
         }
         return List.of();
     }
 
+    /** A row must not overtake an earlier one with which it shares either key. */
     private record Candidate(
-            long seq, String queue, @Nullable String orderKey) {}
+            long seq,
+            String queue,
+            @Nullable String orderKey,
+            @Nullable String tenantKey) {
+        List<String> keys() {
+            return Stream.concat(Stream.ofNullable(orderKey), Stream.ofNullable(tenantKey))
+                    .toList();
+        }
+    }
 
     /**
-     * Finds the rows to lock. Those of a queue come from one statement that begins with its first row, so the first row
-     * of each order key has no committed predecessor.
+     * Finds the rows to lock. Those of a queue come from one statement that begins with its first row, so a row has no
+     * committed predecessor other than those found with it, and those skipped for a key that it does not share.
      */
     private final class Search {
         private final int limit;
         private final Set<String> excludedQueues;
-        final Set<String> takenKeys = new HashSet<>();
-        final Set<Long> takenRows = new HashSet<>();
+        private final Set<String> queuesOfNoTenant;
+        private final Set<String> skippedTenants;
+        private final Set<String> takenKeys = new HashSet<>();
+        private final Set<Long> takenRows = new HashSet<>();
 
-        Search(int limit, Set<String> excludedQueues) {
+        Search(int limit, Set<String> excludedQueues, RefusedTenants refused) {
             this.limit = limit;
             this.excludedQueues = excludedQueues;
+            this.queuesOfNoTenant = refused.queuesOfNoTenant();
+            this.skippedTenants = new HashSet<>(refused.tenantKeys());
+        }
+
+        int skipped() {
+            return skippedTenants.size() + takenKeys.size() + takenRows.size();
+        }
+
+        /** Leaves out this row from now on, and the others with one of its keys. */
+        void skip(Candidate candidate) {
+            if (candidate.orderKey() != null) {
+                takenKeys.add(candidate.orderKey());
+            }
+            if (candidate.tenantKey() != null) {
+                skippedTenants.add(candidate.tenantKey());
+            }
+            if (candidate.keys().isEmpty()) {
+                takenRows.add(candidate.seq());
+            }
+        }
+
+        /** A skipped tenant may have an earlier row in a candidate's group, and a skipped group one of its tenant. */
+        List<Candidate> withoutSkippedPredecessors(List<Candidate> candidates) {
+            Map<String, Long> firstSkipped = new HashMap<>();
+            if (!skippedTenants.isEmpty() || !queuesOfNoTenant.isEmpty()) {
+                findFirstSkipped("order_key", Candidate::orderKey, candidates, firstSkipped);
+            }
+            if (!takenKeys.isEmpty()) {
+                findFirstSkipped(TENANT_KEY, Candidate::tenantKey, candidates, firstSkipped);
+            }
+            return inOrder(
+                    candidates,
+                    candidate -> candidate.keys().stream()
+                            .allMatch(key -> candidate.seq() < firstSkipped.getOrDefault(key, Long.MAX_VALUE)));
+        }
+
+        private void findFirstSkipped(
+                String column,
+                Function<Candidate, @Nullable String> keyOf,
+                List<Candidate> candidates,
+                Map<String, Long> firstSkipped) {
+            Set<String> keys = new HashSet<>();
+            candidates.forEach(
+                    candidate -> Stream.ofNullable(keyOf.apply(candidate)).forEach(keys::add));
+            if (keys.isEmpty()) {
+                return;
+            }
+            List<Long> seqs = candidates.stream().map(Candidate::seq).toList();
+            Set<String> queues = candidates.stream().map(Candidate::queue).collect(Collectors.toSet());
+            jdbc.query(
+                            "SELECT " + column + ", MIN(seq) FROM " + name + " WHERE error IS NULL AND queue IN "
+                                    + placeholders(queues) + " AND seq < ? AND " + column + " IN " + placeholders(keys)
+                                    + " AND seq NOT IN " + placeholders(seqs) + " GROUP BY " + column,
+                            (result, number) -> Map.entry(result.getString(1), result.getLong(2)),
+                            Stream.of(queues, List.of(Collections.max(seqs)), keys, seqs)
+                                    .flatMap(Collection::stream)
+                                    .toArray())
+                    .forEach(first -> firstSkipped.put(first.getKey(), first.getValue()));
         }
 
         /** Reads every older row of an excluded queue. */
@@ -409,12 +483,21 @@ final class OutboxTable {
         }
 
         private List<Candidate> select(String condition, Set<String> parameters, String order) {
+            String withTenant = queuesOfNoTenant.isEmpty()
+                    ? ""
+                    : " AND (queue NOT IN " + placeholders(queuesOfNoTenant) + " OR options LIKE ?)";
+            Set<String> pattern = queuesOfNoTenant.isEmpty() ? Set.of() : Set.of(OutboxRow.TENANT_PREFIX + "%");
             return jdbc.query(
-                    "SELECT seq, queue, order_key FROM " + name + " WHERE error IS NULL" + condition
-                            + noneOf("order_key", takenKeys) + noneOf("seq", takenRows) + " ORDER BY " + order
-                            + " LIMIT " + limit,
-                    (result, number) -> new Candidate(result.getLong(1), result.getString(2), result.getString(3)),
-                    Stream.of(parameters, takenKeys, takenRows)
+                    "SELECT seq, queue, order_key, " + TENANT_KEY + " FROM " + name + " WHERE error IS NULL" + condition
+                            + noneOf("order_key", takenKeys) + noneOf("seq", takenRows)
+                            + noneOf(TENANT_KEY, skippedTenants) + withTenant + " ORDER BY " + order + " LIMIT "
+                            + limit,
+                    (result, number) -> new Candidate(
+                            result.getLong(1),
+                            result.getString(2),
+                            result.getString(3),
+                            OutboxRow.tenantKey(result.getString(4))),
+                    Stream.of(parameters, takenKeys, takenRows, skippedTenants, queuesOfNoTenant, pattern)
                             .flatMap(Set::stream)
                             .toArray());
         }
@@ -426,35 +509,40 @@ final class OutboxTable {
                 : " AND (" + column + " IS NULL OR " + column + " NOT IN " + placeholders(values) + ")";
     }
 
-    /** Locks the first row of each order key before its followers, so that relays do not split a group among them. */
+    /** Locks the first row of each key before its followers, so that relays do not split a group or tenant among them. */
     private List<OutboxRow> lockInOrder(List<Candidate> candidates) {
-        Map<String, Long> headByKey = new HashMap<>();
-        List<Long> heads = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
+        Set<Long> heads = new LinkedHashSet<>();
         for (Candidate candidate : candidates) {
-            if (candidate.orderKey() == null || headByKey.putIfAbsent(candidate.orderKey(), candidate.seq()) == null) {
+            if (Collections.disjoint(seen, candidate.keys())) {
                 heads.add(candidate.seq());
             }
+            seen.addAll(candidate.keys());
         }
-        Map<Long, OutboxRow> locked = lock(heads);
-        locked.putAll(lock(candidates.stream()
-                .filter(candidate -> candidate.orderKey() != null
-                        && !locked.containsKey(candidate.seq())
-                        && locked.containsKey(headByKey.get(candidate.orderKey())))
-                .map(Candidate::seq)
-                .toList()));
+        Map<Long, OutboxRow> locked = lock(List.copyOf(heads));
+        locked.putAll(lock(
+                inOrder(candidates, each -> locked.containsKey(each.seq()) || !heads.contains(each.seq())).stream()
+                        .map(Candidate::seq)
+                        .filter(seq -> !heads.contains(seq))
+                        .toList()));
         // Another relay can hold a follower that was the head before an earlier row was committed.
-        Set<String> blocked = new HashSet<>();
-        List<OutboxRow> rows = new ArrayList<>();
+        return inOrder(candidates, each -> locked.containsKey(each.seq())).stream()
+                .map(each -> Objects.requireNonNull(locked.get(each.seq())))
+                .toList();
+    }
+
+    /** Returns the available candidates that do not follow one that must wait. */
+    private static List<Candidate> inOrder(List<Candidate> candidates, Predicate<Candidate> available) {
+        Set<String> waiting = new HashSet<>();
+        List<Candidate> found = new ArrayList<>();
         for (Candidate candidate : candidates) {
-            OutboxRow row = locked.get(candidate.seq());
-            String key = candidate.orderKey();
-            if (row != null && (key == null || !blocked.contains(key))) {
-                rows.add(row);
-            } else if (key != null) {
-                blocked.add(key);
+            if (available.test(candidate) && Collections.disjoint(waiting, candidate.keys())) {
+                found.add(candidate);
+            } else {
+                waiting.addAll(candidate.keys());
             }
         }
-        return rows;
+        return found;
     }
 
     private Map<Long, OutboxRow> lock(List<Long> seqs) {

@@ -5,19 +5,25 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.RawQueues;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
 final class QueueHealth {
     private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
+    private static final long TENANTS_TIMEOUT_MILLIS = 1_000;
     private static final int MAX_NAMED_QUEUES = 10;
 
     private final QueueProvider provider;
@@ -55,7 +61,7 @@ final class QueueHealth {
     }
 
     /**
-     * Adds refusals for lack of heap and the outbox, which readiness does not follow: they concern all instances. The
+     * Adds refusals for lack of heap, refused tenants and the outbox, which readiness does not follow: they concern all instances. The
      * problems of the outbox change the status only once they affect a message, because many applications have an outbox that they never use.
      */
     Report check(@Nullable Outbox outbox) {
@@ -84,10 +90,40 @@ final class QueueHealth {
         addRefusal(
                 details,
                 "refusedSends",
-                "sends with a delay, group, priority, name or key",
+                "sends with a delay, group, priority, name, tenant or key",
                 queues,
                 queue -> internals.refusesSends(queue.name()));
+        List<String> tenants = refusedTenants(internals);
+        if (!tenants.isEmpty()) {
+            details.put("refusedTenants", tenants);
+        }
         return new Report(report.status(), details);
+    }
+
+    /** Looks at the longest queues that have tenants. A node that does not answer in time shows that in its status. */
+    private static List<String> refusedTenants(NodeInternals internals) {
+        RawQueues raw = internals.rawQueues();
+        List<CompletableFuture<List<String>>> lookups = (raw == null ? List.<ReplicatedQueueStats>of() : raw.allStats())
+                .stream()
+                        .filter(queue -> queue.deliveries().tenants() > 0)
+                        .sorted(Comparator.comparingLong(
+                                queue -> -queue.depth() - queue.deliveries().delayed()))
+                        .limit(MAX_NAMED_QUEUES)
+                        .map(queue -> internals
+                                .largestTenants(queue.name())
+                                .thenApply(largest -> describeRefused(queue.name(), largest))
+                                .completeOnTimeout(List.of(), TENANTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                                .exceptionally(stopped -> List.of()))
+                        .toList();
+        return lookups.stream().flatMap(lookup -> lookup.join().stream()).toList();
+    }
+
+    private static List<String> describeRefused(String queue, List<TenantStats> largest) {
+        return largest.stream()
+                .filter(tenant -> tenant.isAt(TenantStats.AT_MAX_MESSAGES | TenantStats.AT_HEAP_LIMIT))
+                .map(tenant -> tenant.name() + " of queue " + queue + ", by "
+                        + (tenant.isAt(TenantStats.AT_MAX_MESSAGES) ? "tenantMaxMessages" : "its share of the heap"))
+                .toList();
     }
 
     private static void addRefusal(

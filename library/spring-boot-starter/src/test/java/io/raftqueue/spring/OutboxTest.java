@@ -635,6 +635,77 @@ class OutboxTest {
     }
 
     @Test
+    void aRefusedTenantKeepsItsRowsInOrderAndHoldsUpNoOtherInAReleasedTable() throws Exception {
+        createReleasedTable();
+        var application = instance(
+                List.of(StarterOnly.class),
+                "raftqueue.queues.orders.tenant-max-messages=2",
+                "raftqueue.outbox.batch-size=3");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        commit(() -> {
+            for (int i = 0; i < 6; i++) {
+                queues.sendOnCommit("orders", "a" + i, NONE.tenant("äcme").group("a" + i));
+                queues.sendOnCommit("orders", "n" + i);
+            }
+            queues.sendOnCommit("orders", "small", NONE.tenant("ÄCME"));
+        });
+        queues.send("orders", "direct", NONE.tenant("direct"));
+
+        await().until(() -> payloads("orders").contains("small"));
+        assertThat(payloads("orders")).containsExactlyInAnyOrder("a0", "a1", "n0", "n1", "small", "direct");
+        assertThat(health(application)).startsWith("UP").contains("äcme of queue orders, by tenantMaxMessages");
+        List<String> taken = new ArrayList<>();
+        while (taken.size() < 14) {
+            taken.add(queue("orders").take());
+        }
+        assertThat(taken)
+                .containsSubsequence("a0", "a1", "a2", "a3", "a4", "a5")
+                .containsSubsequence("n0", "n1", "n2", "n3", "n4", "n5");
+    }
+
+    @Test
+    void aRowWaitsForARefusedTenantsRowOfItsGroupAndSoDoesTheRestOfItsTenant() {
+        QueueTemplate queues = start("raftqueue.queues.orders.tenant-max-messages=2", "raftqueue.outbox.batch-size=2");
+        commit(() -> {
+            List.of("a0", "a1").forEach(payload -> queues.sendOnCommit("orders", payload, NONE.tenant("a")));
+            queues.sendOnCommit("orders", "a2", NONE.tenant("a").group("shared"));
+            queues.sendOnCommit("orders", "b0", NONE.tenant("b").group("shared"));
+            queues.sendOnCommit("orders", "n0", NONE.group("shared"));
+            queues.sendOnCommit("orders", "b1", NONE.tenant("b"));
+            queues.sendOnCommit("orders", "c0", NONE.tenant("c"));
+        });
+
+        await().until(() -> payloads("orders").contains("c0"));
+        assertThat(payloads("orders")).containsExactly("a0", "a1", "c0");
+        queue("orders").purge();
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("a2", "b0", "n0", "b1");
+    }
+
+    @Test
+    void aRowThatAnotherRelayHoldsBlocksTheRestOfItsTenant() throws SQLException {
+        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.batch-size=1");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        application.getBean(JdbcOutbox.class).stop();
+        commit(() -> {
+            queues.sendOnCommit("orders", "n0", NONE.group("g").key("held"));
+            queues.sendOnCommit("orders", "a0", NONE.tenant("a").group("g"));
+            queues.sendOnCommit("orders", "a1", NONE.tenant("a"));
+            queues.sendOnCommit("orders", "b0", NONE.tenant("b").key("held too"));
+            queues.sendOnCommit("orders", "b1", NONE.tenant("b"));
+            queues.sendOnCommit("orders", "c0", NONE.tenant("c"));
+        });
+        try (Connection frozen = hold("id LIKE 'held%'")) {
+            application.getBean(JdbcOutbox.class).start();
+            await().until(() -> payloads("orders").contains("c0"));
+            assertThat(payloads("orders")).containsExactly("c0");
+            frozen.rollback();
+        }
+        awaitRelayed();
+        assertThat(payloads("orders")).containsSubsequence("n0", "a0", "a1").containsSubsequence("b0", "b1");
+    }
+
+    @Test
     void aReleasedTableWorksAndItsMissingIndexIsReportedWithTheRemedy() throws IOException {
         createReleasedTable();
         try (var application = instance(List.of(StarterOnly.class), "raftqueue.queues.small.max-messages=1")) {
