@@ -3,11 +3,8 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
-import io.raftqueue.internal.spi.RawQueues;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -166,9 +163,7 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     private String describeRefusal(String queue) {
-        RawQueues raw = NodeInternals.of(node).rawQueues();
-        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
-        return stats != null && !stats.isFull() && stats.settings().get(Setting.TENANT_MAX_MESSAGES) > 0
+        return NodeInternals.of(node).hasRoomButLimitsTenants(queue)
                 ? "queue " + queue + " refuses sends that would exceed a limit: its operation tenants shows who has"
                         + " reached tenantMaxMessages"
                 : "queue " + queue + " is full: sends are refused";

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.MBeanOperationInfo;
@@ -186,6 +187,24 @@ class ConsoleTest {
             assertThat(log.drain()).containsExactly("WARN JMX purgeTenant of " + bean + " with [acme] returned: 2");
         }
         assertThat(orders.browse(9)).map(Message::payload).containsExactly("d");
+    }
+
+    @Test
+    void theNotificationForARefusedTenantDoesNotCallItsQueueFull() throws JMException {
+        orders.changeSettings(Map.of("tenantMaxMessages", "1"));
+        var message = new CompletableFuture<String>();
+        SERVER.addNotificationListener(
+                queueBean(), (event, unused) -> message.complete(event.getMessage()), null, null);
+
+        assertThatThrownBy(() -> orders.sendAll(
+                        List.of("a", "b"), payload -> SendOptions.none().tenant("acme")))
+                .hasMessageContaining("tenant acme");
+
+        assertThat(message)
+                .succeedsWithin(WAIT)
+                .asString()
+                .contains("tenantMaxMessages")
+                .doesNotContain("is full");
     }
 
     @Test

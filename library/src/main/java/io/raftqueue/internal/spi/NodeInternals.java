@@ -2,6 +2,8 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.tls.NodeTls;
 import java.util.List;
@@ -38,6 +40,13 @@ public interface NodeInternals {
     /** Whether the node refuses sends to the queue that need heap, because the queue has used up its share. */
     default boolean refusesSends(String queue) {
         return false;
+    }
+
+    /** Whether the queue is not full, but has {@code tenantMaxMessages}, which then explains a refused send best. */
+    default boolean hasRoomButLimitsTenants(String queue) {
+        RawQueues raw = rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
+        return stats != null && !stats.isFull() && stats.settings().get(Setting.TENANT_MAX_MESSAGES) > 0;
     }
 
     /** Returns the few largest tenants of a queue from local state, to name those that have reached a limit. */

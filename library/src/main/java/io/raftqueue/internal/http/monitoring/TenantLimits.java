@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.RateLimit;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.TenantStats;
-import io.raftqueue.internal.settings.QueueDefinition;
-import io.raftqueue.internal.settings.QueueSetting;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 record TenantLimits(@Nullable String refused, @Nullable String throttled, boolean allThrottled) {
     static final TenantLimits NONE = new TenantLimits(null, null, false);
-
-    private static final QueueSetting RATE_LIMIT = QueueSetting.named("tenantRateLimit");
 
     /** @param heapFull whether the whole queue has used up its share of the heap, which is reported on its own */
     static TenantLimits of(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
@@ -50,7 +48,9 @@ record TenantLimits(@Nullable String refused, @Nullable String throttled, boolea
     private static @Nullable String throttled(ReplicatedQueueStats queue, List<TenantStats> largest) {
         long maxLeased = queue.settings().get(Setting.TENANT_MAX_LEASED);
         String leases = "tenantMaxLeased=" + maxLeased;
-        String rate = RATE_LIMIT.name() + "=" + QueueDefinition.of(queue).text(RATE_LIMIT);
+        int messages = (int) queue.settings().get(Setting.TENANT_RATE_MESSAGES);
+        Duration period = Duration.ofMillis(queue.settings().get(Setting.TENANT_RATE_PERIOD));
+        String rate = messages == 0 ? "" : "tenantRateLimit=" + new RateLimit(messages, period);
         for (TenantStats tenant : largest) {
             if (tenant.isAt(TenantStats.AT_MAX_LEASED) || tenant.isAt(TenantStats.AT_RATE_LIMIT)) {
                 return (tenant.isAt(TenantStats.AT_MAX_LEASED) ? leases : rate) + " for tenant " + tenant.name();
@@ -60,10 +60,12 @@ record TenantLimits(@Nullable String refused, @Nullable String throttled, boolea
             return null;
         }
         // The messages are those of a small tenant, or have none.
-        if (maxLeased == 0 || queue.deliveries().leased() < maxLeased) {
+        if (messages == 0) {
+            return leases;
+        } else if (maxLeased == 0 || queue.deliveries().leased() < maxLeased) {
             return rate;
         }
-        return queue.settings().get(Setting.TENANT_RATE_MESSAGES) == 0 ? leases : leases + " or " + rate;
+        return leases + " or " + rate;
     }
 
     /** Returns these limits, but with the throttling of an earlier moment. */
