@@ -175,15 +175,15 @@ class TenantsTest {
         json("POST " + path + "/messages?tenant=a%2Fb%20%C3%A4", "one");
         json(
                 "POST " + path + "/messages:batch",
-                "{'messages':[{'payload':1,'tenant':'..'},{'payload':2,'tenant':'..'}]}");
+                "{'messages':[{'payload':1,'tenant':'...'},{'payload':2,'tenant':'...'}]}");
 
         JsonNode tenants = json("GET " + path + "/tenants", "").path("tenants");
-        assertThat(tenants.findValuesAsText("name")).containsExactly("..", "a/b ä");
+        assertThat(tenants.findValuesAsText("name")).containsExactly("...", "a/b ä");
         assertThat(tenants.path(0).toString())
-                .matches("\\{.name.:....,.ready.:2,.leased.:0,.delayed.:0,.dead.:0,.oldestAge.:.\\d+ms.}");
-        assertThat(json("GET " + path + "/messages:search?tenant=..", "").findValuesAsText("tenant"))
-                .containsExactly("..", "..");
-        assertThat(json("DELETE " + path + "/tenants/%2E%2E", "").toString()).isEqualTo("{\"purged\":2}");
+                .matches("\\{.name.:.....,.ready.:2,.leased.:0,.delayed.:0,.dead.:0,.oldestAge.:.\\d+ms.}");
+        assertThat(json("GET " + path + "/messages:search?tenant=...", "").findValuesAsText("tenant"))
+                .containsExactly("...", "...");
+        assertThat(json("DELETE " + path + "/tenants/...", "").toString()).isEqualTo("{\"purged\":2}");
         assertThat(json("DELETE " + path + "/tenants/a%2Fb%20%C3%A4", "").toString())
                 .isEqualTo("{\"purged\":1}");
         assertThat(request("GET /queues/missing/tenants", "").status()).isEqualTo(404);
@@ -191,7 +191,7 @@ class TenantsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "line%0Abreak", "%00"})
+    @ValueSource(strings = {"", "..", "line%0Abreak", "%00"})
     void invalidNameIsRefusedAndStoresNothing(String tenant) throws IOException {
         RawHttp.RawResponse response = request("POST " + path + "/messages?tenant=" + tenant, "x");
 

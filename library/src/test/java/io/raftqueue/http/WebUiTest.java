@@ -219,23 +219,21 @@ class WebUiTest {
                         .join()
                         .all())
                 .hasSize(2);
-        shared.send("dots", SendOptions.none().tenant(".."));
 
         assertThat(page.locator(".facts")).containsText("held back by tenantMaxLeased=1 for tenant acme/eu");
         page.locator(".issues li", new Page.LocatorOptions().setHasText("refuses sends of tenant acme/eu"))
                 .getByRole(AriaRole.LINK)
                 .click();
-        assertThat(page.locator(".tenants tbody a")).hasText(new String[] {"acme/eu", "..", "<b>small</b> & co"});
+        assertThat(page.locator(".tenants tbody a")).hasText(new String[] {"acme/eu", "<b>small</b> & co"});
         assertThat(page.locator(".tenants .tag"))
                 .hasText(new String[] {"throttled by tenantMaxLeased", "refused by tenantMaxMessages"});
-        assertThat(button(page, "Purge tenant ..")).hasCount(0);
         page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-tenants.png")));
 
         button(page, "Purge tenant acme/eu").click();
         button(page, "Purge 1,199 messages").click();
         assertThat(page.locator("#toast")).containsText("Purged 1,199 messages of tenant acme/eu.");
         assertThat(page.locator(".tenants .tag")).hasCount(0);
-        assertThat(shared.browse(9)).map(Message::payload).containsExactly("dots");
+        assertThat(shared.size()).isZero();
 
         page.locator(".tenants tbody a", new Page.LocatorOptions().setHasText("small"))
                 .click();

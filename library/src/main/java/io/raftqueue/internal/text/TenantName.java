@@ -1,6 +1,8 @@
 package io.raftqueue.internal.text;
 
-/** The rule for the name of a tenant. It is that for the name of a message. */
+import org.jspecify.annotations.Nullable;
+
+/** The rule for the name of a tenant. It is that for the name of a message, and must be usable in the path of a URL. */
 public final class TenantName {
     public static final int MAX_BYTES = MessageName.MAX_BYTES;
 
@@ -8,7 +10,7 @@ public final class TenantName {
 
     /** Returns the name, or throws IllegalArgumentException if it is invalid. */
     public static String checked(String name) {
-        String violation = MessageName.violation(name);
+        String violation = violation(name);
         if (violation != null) {
             throw new IllegalArgumentException("the name of a tenant must " + violation);
         }
@@ -16,6 +18,12 @@ public final class TenantName {
     }
 
     public static boolean isValid(String name) {
-        return MessageName.violation(name) == null;
+        return violation(name) == null;
+    }
+
+    private static @Nullable String violation(String name) {
+        return name.equals(".") || name.equals("..")
+                ? "not be \"" + name + "\", which browsers and proxies treat as a relative path"
+                : MessageName.violation(name);
     }
 }

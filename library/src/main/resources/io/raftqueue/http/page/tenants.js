@@ -10,9 +10,6 @@ const MAX_ROWS = 100;
 const PURGE_TIMEOUT = 10 * 60_000;
 const COUNTS = {ready: 'Ready', leased: 'Leased', delayed: 'Delayed', dead: 'Dead'};
 
-/** A browser resolves these as parts of a path, even if they are encoded, so the request would address the whole queue. */
-const isDotSegment = name => name === '.' || name === '..';
-
 const load = async queue => JSON.parse(await request('GET', `${queuePath(queue)}/tenants?limit=${MAX_ROWS}`)).tenants;
 
 /** Returns the content of the Tenants tab. */
@@ -43,7 +40,7 @@ export async function tenantsView(queue, admin, refreshButton, onChange) {
       tenant.refusedBy && [' ', h('span', {class: 'tag critical'}, `refused by ${tenant.refusedBy}`)]),
     Object.keys(COUNTS).map(state => h('td', {class: numberClass(state)}, count(tenant[state]))),
     h('td', {class: 'number wide'}, tenant.ready ? duration(parseMillis(tenant.oldestAge)) : '–'),
-    admin && h('td', {class: 'end'}, tenant.ready + tenant.leased + tenant.delayed > 0 && !isDotSegment(tenant.name) && h('button', {
+    admin && h('td', {class: 'end'}, tenant.ready + tenant.leased + tenant.delayed > 0 && h('button', {
       type: 'button',
       'aria-label': `Purge tenant ${tenant.name}`,
       onclick: () => confirmPurge(tenant.name).catch(error => toast(error.message, true)),

@@ -93,14 +93,13 @@ class TenantCommandsTest extends ProxiedNodeFixture {
         for (String command : List.of(
                 "send Q b --tenant=",
                 "purge Q --yes --tenant=",
+                "purge Q --yes --tenant=..",
                 "purge Q --yes --tenant=acme --dead",
                 "tenants Q --max=1001")) {
             CommandRun refused = run(command.replace("Q", name).split(" "));
             assertThat(refused.code()).as(command).isEqualTo(2);
             assertThat(refused.err().lines().findFirst().orElseThrow()).contains("tenant");
         }
-        usePlainRoutes(true);
-        assertThat(run("purge", name, "--yes", "--tenant=..").err()).contains("nothing was purged");
         assertThat(stored()).containsExactly("a");
     }
 

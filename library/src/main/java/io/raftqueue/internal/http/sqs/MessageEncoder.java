@@ -10,6 +10,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.text.TenantName;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -176,7 +177,7 @@ final class MessageEncoder {
             if (id != null) {
                 throw invalid("MessageDeduplicationId is for FIFO queues only");
             } else if (group != null) {
-                boolean fair = queue.settings().get(Setting.FAIR_RECEIVES) == 1;
+                boolean fair = queue.settings().get(Setting.FAIR_RECEIVES) == 1 && TenantName.isValid(group);
                 headers.put(fair ? ReservedHeaders.TENANT : ReservedHeaders.SQS_GROUP, group);
             }
             return null;

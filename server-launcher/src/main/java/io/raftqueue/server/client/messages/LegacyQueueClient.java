@@ -251,10 +251,6 @@ final class LegacyQueueClient implements QueueClient {
 
     @Override
     public long purgeTenant(String queue, String tenant) throws InterruptedException {
-        if (tenant.equals(".") || tenant.equals("..")) { // a proxy could resolve the path to that of the whole queue
-            throw CommandFailure.runtime("tenant " + tenant
-                    + " cannot be part of a URL; nothing was purged: set --server to a node instead of a proxy");
-        }
         return once.delete(ClusterClient.queue(queue) + "/tenants/" + ClusterClient.encoded(tenant))
                 .extendTimeout(TENANT_PURGE_TIMEOUT)
                 .json()
