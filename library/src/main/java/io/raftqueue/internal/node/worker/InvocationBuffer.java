@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
     /** The invocations whose followers wait for the outcome of their last message. */
     private final Map<M, Invocation<M>> unconfirmed = new LinkedHashMap<>();
 
+    private final FailingTenants failing = new FailingTenants();
+
     private int followers;
     private long bytes;
 
@@ -40,16 +43,16 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
 
     /**
      * Adds the messages of one response to the last batch or to new invocations. A redelivery on its last attempt gets an invocation of its
-     * own, so that a poison message cannot dead-letter the rest of its batch.
+     * own, so that a poison message cannot dead-letter the rest of its batch. {@link FailingTenants} share no batch.
      */
     void addAll(List<M> messages, int maxDeliveries, boolean prefetched, long now) {
         Invocation<M> previous = null;
         long previousEnd = 0;
-        for (M message : messages) {
+        for (M message : batchSize == 1 ? messages : failing.arrange(messages)) {
             boolean alone = batchSize == 1 || (message.deliveryCount() > 1 && message.isLastAttempt(maxDeliveries));
             Invocation<M> predecessor = message.runEnd() != 0 && message.runEnd() == previousEnd ? previous : null;
             Invocation<M> invocation = predecessor != null ? predecessor : invocations.peekLast();
-            if (alone || invocation == null || !invocation.tryAdd(message)) {
+            if (alone || invocation == null || !mayShare(invocation, message) || !invocation.tryAdd(message)) {
                 invocation =
                         new Invocation<>(message, alone ? 0 : batchSize - 1, prefetched || predecessor != null, now);
                 if (predecessor == null) {
@@ -64,6 +67,12 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
             previous = invocation;
             previousEnd = message.runEnd();
         }
+    }
+
+    /** The first message stands for the batch, because a failing tenant has it to itself. */
+    private boolean mayShare(Invocation<M> batch, M next) {
+        M first = batch.messages.get(0);
+        return !(failing.has(first) || failing.has(next)) || Objects.equals(first.tenant(), next.tenant());
     }
 
     /** Returns the first invocation, after dropping stale deliveries from the front of the buffer, except those of runs. */
@@ -91,6 +100,7 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
 
     /** Makes the follower of a started invocation the next to start. */
     void onSucceeded(Invocation<M> invocation) {
+        failing.onSucceeded(invocation.messages);
         Invocation<M> next = invocation.next;
         if (next != null && started.remove(invocation)) {
             invocation.next = null;
@@ -127,13 +137,39 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
                 : remove(0, sequential, invocation -> invocation.continuesAny(firstByRun));
     }
 
-    /** Removes the followers of a started invocation, and returns their messages. */
-    List<M> onFailed(Invocation<M> invocation) {
+    /**
+     * Removes the followers of a started invocation, and returns their messages.
+     *
+     * @param sequential whether the later messages of their tenants must go too. Those of others stay, or a tenant that always
+     *     fails and has the first turn would starve them
+     */
+    List<M> onFailed(Invocation<M> invocation, boolean sequential) {
+        if (batchSize > 1) {
+            failing.onFailed(invocation.messages);
+        }
+        Set<@Nullable String> tenants = new LinkedHashSet<>();
+        addTenants(invocation, tenants);
         List<M> removed = new ArrayList<>();
         if (started.remove(invocation)) {
             removeFollowers(invocation, removed);
         }
+        if (sequential) {
+            removed.addAll(remove(0, false, later -> {
+                boolean overtakes = later.messages.stream().anyMatch(message -> tenants.contains(message.tenant()));
+                if (overtakes) {
+                    addTenants(later, tenants);
+                }
+                return overtakes;
+            }));
+        }
         return removed;
+    }
+
+    /** Adds the tenants of an invocation and its followers. */
+    private void addTenants(Invocation<M> first, Set<@Nullable String> tenants) {
+        for (Invocation<M> invocation = first; invocation != null; invocation = invocation.next) {
+            invocation.messages.forEach(message -> tenants.add(message.tenant()));
+        }
     }
 
     /** Like {@link #remove(int, int, boolean, Predicate)}, and keeps no follower that matches. */

@@ -454,10 +454,9 @@ final class WorkerMachine<M extends HeldMessage> {
             continueRun(invocation, unsettled, now);
         } else {
             unsettled = acked && !abandoned ? invocation.withoutOvertaking(unsettled, givenUp) : unsettled;
-            givenUp.addAll(buffer.onFailed(invocation));
+            givenUp.addAll(buffer.onFailed(invocation, isSequential()));
             if (isSequential()) {
                 prefetch.restart();
-                givenUp.addAll(buffer.remove(0, true, each -> true));
                 awaitReturns(now);
             }
         }
@@ -483,7 +482,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Only the response to an ack shows that the run was returned from elsewhere, so a slow handler's followers wait for it. */
     private void continueRun(Invocation<M> succeeded, List<M> unsettled, long now) {
-        if (succeeded.next != null
+        if ((succeeded.next != null || (isSequential() && buffer.size() > 0))
                 && succeeded.state == Invocation.State.RUNNING
                 && prefetch.isSlow(now - succeeded.startedAt)
                 && (unsettled.contains(succeeded.last()) || settlements.anyMatch(succeeded.last()::equals))) {
