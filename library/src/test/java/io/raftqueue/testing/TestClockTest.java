@@ -19,14 +19,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An application's tests skip hours and days on real nodes. */
 @Timeout(120)
@@ -119,6 +123,51 @@ class TestClockTest {
             assertThat(queue.deadLetters().browse(9))
                     .singleElement()
                     .satisfies(dead -> assertThat(dead.error()).contains("the partner is down"));
+        }
+    }
+
+    /** The backlog that a limit holds back must not make an advance wait for the worker. */
+    @ParameterizedTest
+    @CsvSource({"rateLimit, ", "tenantRateLimit, ", "tenantRateLimit, acme"})
+    void eachAdvanceAdmitsWhatARateLimitAllows(String setting, String tenant) {
+        queue.changeSettings(Map.of(setting, "1/m"));
+        queue.sendAll(
+                Collections.nCopies(100, "x"),
+                each -> tenant == null ? SendOptions.none() : SendOptions.none().tenant(tenant));
+        var handled = new AtomicInteger();
+        try (Worker worker = queue.subscribe(2, delivery -> handled.incrementAndGet())) {
+            long start = System.nanoTime();
+            for (int i = 0; i < 5; i++) {
+                clock.advance(ofMinutes(1));
+            }
+            clock.advance(Duration.ZERO);
+
+            assertThat(handled).hasValue(6);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aWorkerOnAFollowerIsRetriedOnceForEachAdvance() throws Exception {
+        try (TestCluster cluster = TestClusters.start(3)) {
+            RaftQueue<String> orders = cluster.node(cluster.leader() % 3 + 1).queue("orders", PayloadCodec.string());
+            orders.send("bad");
+            orders.send("stale", SendOptions.none().delay(ofHours(2)).timeToLive(ofHours(3)));
+            orders.send("behind", SendOptions.none().delay(ofDays(30)));
+            List<String> attempts = new CopyOnWriteArrayList<>();
+            orders.subscribe(1, delivery -> {
+                attempts.add(delivery.payload());
+                throw new IllegalStateException("the partner is down");
+            });
+
+            for (int i = 1; i <= 20; i++) {
+                cluster.clock().advance(ofDays(1));
+                assertThat(attempts).hasSizeBetween(i, i + 1).containsOnly("bad");
+            }
+            assertThat(orders.deadLetters().browse(9))
+                    .map(dead -> dead.message().payload())
+                    .contains("bad");
         }
     }
 

@@ -51,9 +51,6 @@ final class JobTimer {
     static final String TIMER = "timer";
     static final String OWNER = "owner";
 
-    /** The header with which a {@link DisabledJob} marks the timer. */
-    static final String DISABLED = "disabled";
-
     private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
 
     private static final String NO_CURSOR = "start";
@@ -135,7 +132,7 @@ final class JobTimer {
         Collection<Schedule> announced = announced();
         Instant now = clock.instant();
         TimerPosition position = position(delivery.message(), now);
-        TimerStep step = position.step(announced, now);
+        TimerStep step = withoutDisabled(position.step(announced, now), delivery.id());
         try {
             acknowledge(delivery, step, position.after(step, now));
         } catch (QueueFullException e) {
@@ -146,6 +143,21 @@ final class JobTimer {
             acknowledge(delivery, first, position.after(first, now));
         }
         report(position, now, step);
+    }
+
+    private TimerStep withoutDisabled(TimerStep step, long timer) {
+        DisabledJob.Period disabled = step.ticks().isEmpty() ? null : DisabledJob.Period.find(timers, timer);
+        if (disabled == null || step.ticks().stream().noneMatch(disabled::contains)) {
+            return step;
+        }
+        LOG.info(
+                "job {} skips the ticks from {} to {}, when it was disabled",
+                runs.name(),
+                disabled.from(),
+                disabled.to());
+        List<Instant> ticks =
+                step.ticks().stream().filter(tick -> !disabled.contains(tick)).toList();
+        return new TimerStep(ticks, false, step.cursor(), step.delay());
     }
 
     private void acknowledge(Delivery<String> timer, TimerStep step, TimerPosition reached) {
@@ -195,12 +207,7 @@ final class JobTimer {
             return TimerPosition.startingAt(timer.id() == firstTimer && createdAt.isBefore(now) ? createdAt : now);
         }
         try {
-            TimerPosition position = TimerPosition.parse(timer.payload());
-            if (!timer.headers().containsKey(DISABLED) || !position.cursor().isBefore(now)) {
-                return position;
-            }
-            LOG.info("job {} was disabled, and skips the ticks since {}", runs.name(), position.cursor());
-            return new TimerPosition(now, position.gaps());
+            return TimerPosition.parse(timer.payload());
         } catch (DateTimeParseException e) {
             LOG.warn("the timer of job {} was overwritten, and starts anew: {}", runs.name(), e.getMessage());
             return TimerPosition.startingAt(now);

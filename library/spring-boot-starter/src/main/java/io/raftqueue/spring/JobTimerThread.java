@@ -2,7 +2,9 @@ package io.raftqueue.spring;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.node.ReplicatedNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +34,9 @@ final class JobTimerThread {
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable CompletableFuture<Deliveries<String>> waiting;
 
+    private volatile boolean stepping;
+    private volatile Runnable removeIdleCheck = () -> {};
+
     /** @param name of the job's method */
     JobTimerThread(String name, JobTimer timer) {
         this.name = name;
@@ -41,12 +46,22 @@ final class JobTimerThread {
     }
 
     void start() {
+        if (timer.timers().node() instanceof ReplicatedNode node) {
+            removeIdleCheck = node.addIdleCheck(this::isIdle);
+        }
         thread.start();
+    }
+
+    /** A test's clock waits for this, or one step would cover several advances and skip their ticks. */
+    private boolean isIdle() {
+        QueueStats stats = timer.timers().node().queueStats(timer.timers().name());
+        return waiting != null && stats != null && stats.depth() + stats.leased() == 0 && !stepping;
     }
 
     /** Lets the current step finish, unless the cluster does not respond. */
     void close() {
         closed.countDown();
+        removeIdleCheck.run();
         CompletableFuture<?> lease = waiting;
         if (lease != null) {
             lease.cancel(false);
@@ -119,11 +134,14 @@ final class JobTimerThread {
         }
         Deliveries<String> leased = lease.get();
         for (Delivery<String> delivery : leased) {
+            stepping = true;
             try {
                 timer.handle(delivery);
             } catch (RuntimeException e) {
                 release(delivery, e);
                 throw e;
+            } finally {
+                stepping = false;
             }
         }
         return !leased.all().isEmpty();

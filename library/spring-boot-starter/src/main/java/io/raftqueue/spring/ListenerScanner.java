@@ -149,7 +149,7 @@ final class ListenerScanner {
     private void addDisabled(Found found, QueueScheduled annotation, String owner) {
         try {
             String timers = resolve(annotation.value()) + JobTimer.QUEUE_SUFFIX;
-            disabledJobs.add(new DisabledJob(provider.queue(timers, PayloadCodec.string()), owner));
+            disabledJobs.add(new DisabledJob(provider.queue(timers, PayloadCodec.string()), clock(), owner));
         } catch (IllegalArgumentException | BeansException e) {
             LOG.debug("{} is disabled, so it needs no valid queue", found, e);
         }

@@ -32,8 +32,8 @@ public @interface QueueScheduled {
 
     /**
      * A {@linkplain org.springframework.scheduling.support.CronExpression cron expression} with six fields, a macro such
-     * as {@code @daily}, or {@code -} to disable the job. The ticks of a job that is disabled in all its instances are not
-     * made up.
+     * as {@code @daily}, or {@code -} to disable the job. The ticks of a deployment that disables it in all
+     * instances are not made up, unless its instances overlap with those that run the job.
      */
     String cron();
 

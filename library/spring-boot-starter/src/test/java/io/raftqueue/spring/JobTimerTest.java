@@ -240,21 +240,52 @@ class JobTimerTest {
         assertThat(warnings.lines).hasSize(2);
     }
 
+    private DisabledJob disabled(String owner) {
+        return new DisabledJob(timers, () -> now, owner);
+    }
+
+    /** Runs an instance that disables the job between these seconds after noon. */
+    private void disable(long from, long to) {
+        DisabledJob instance = disabled(OWNER);
+        long timer = instance.unattendedTimer();
+        now = NOON.plusSeconds(to);
+        instance.record(timer, NOON.plusSeconds(from));
+    }
+
     @Test
     void aJobIsDisabledOnlyByItsOwnerAndWhenNoInstanceRunsIt() throws Exception {
         JobTimer instance = start("@hourly");
         step(instance, 0);
-        assertThat(new DisabledJob(timers, OWNER).mark()).isFalse();
+        assertThat(disabled(OWNER).unattendedTimer()).isZero();
         instance.withdraw();
-        assertThat(new DisabledJob(timers, "Cleaner.clean of archive").mark()).isFalse();
+        assertThat(disabled("Cleaner.clean of archive").unattendedTimer()).isZero();
         step(instance, 3_700);
 
-        assertThat(new DisabledJob(timers, OWNER).mark()).isTrue();
+        disable(3_800, 2 * 3_600 + 10);
+        disable(2 * 3_600 + 20, 2 * 3_600 + 25);
         JobTimer enabled = start("@hourly");
         step(enabled, 2 * 3_600 + 30);
         step(enabled, 3 * 3_600);
 
         assertThat(sent()).containsExactly(3_600L, 3 * 3_600L);
+    }
+
+    @Test
+    void aDisabledInstanceThatHasOverlappedWithTheJobSkipsNoTick() throws Exception {
+        JobTimer before = start("@hourly");
+        step(before, 0);
+        before.withdraw();
+        DisabledJob disabled = disabled(OWNER);
+        long timer = disabled.unattendedTimer();
+        JobTimer beside = start("@hourly");
+        step(beside, 10);
+        beside.withdraw();
+
+        now = NOON.plusSeconds(3_700);
+        disabled.record(timer, NOON);
+        step(start("@hourly"), 3_800);
+
+        assertThat(sent()).containsExactly(3_600L);
     }
 
     @Test

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The annotation in an application, on a real node. */
@@ -223,6 +224,31 @@ class QueueScheduledTest {
         assertThat(job.started).isEmpty();
     }
 
+    /** Both instances have a run of the tick beyond {@code maxRun}. The first success must end it. */
+    @Test
+    @Tag("slow")
+    void twoInstancesDoNotPassALongRunBackAndForth() throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        TestClock clock = TestClock.of(node);
+        String daily = inTwelveHours(clock);
+        Nightly first = startOn(node, Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
+        clock.advance(Duration.ofHours(13));
+        first.started.take();
+        Nightly second = startOn(node, Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
+        clock.advance(Duration.ofMinutes(2));
+        second.started.take();
+
+        first.finish.release(9);
+        clock.advance(Duration.ofMinutes(2));
+        await().until(() -> node.queueStats("nightly").acked() == 1);
+        second.finish.release(9);
+        clock.advance(Duration.ofMinutes(2));
+
+        assertThat(first.started).isEmpty();
+        assertThat(second.started).isEmpty();
+        assertThat(node.queueStats("nightly").dead()).isZero();
+    }
+
     @Test
     void aJobThatIsEnabledAgainMakesUpNoTick() throws Exception {
         RaftNode node = applications.closeLater(RaftNode.temporary());
@@ -231,8 +257,9 @@ class QueueScheduledTest {
         try (var enabled = startOn(node, Plain.class, daily)) {
             awaitTimerAt(node, clock.instant().minusSeconds(3_600));
         }
-        startOn(node, Plain.class, "job.cron=-").close();
-        clock.advance(Duration.ofDays(1));
+        try (var disabled = startOn(node, Plain.class, "job.cron=-")) {
+            clock.advance(Duration.ofDays(1));
+        }
 
         Instant enabledAt = clock.instant();
         Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
@@ -241,6 +268,42 @@ class QueueScheduledTest {
 
         clock.advance(Duration.ofDays(1));
         job.runs.acquire();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInstanceThatDisablesTheJobCostsTheOthersNoTick(boolean stopsFirst) {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        TestClock clock = TestClock.of(node);
+        String daily = inTwelveHours(clock);
+        try (var enabled = startOn(node, Plain.class, daily)) {
+            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
+        }
+        if (stopsFirst) { // and so before the tick
+            startOn(node, Plain.class, "job.cron=-").close();
+        } else {
+            startOn(node, Plain.class, "job.cron=-");
+        }
+        clock.advance(Duration.ofDays(1));
+
+        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
+
+        await().until(job.runs::tryAcquire);
+    }
+
+    @Test
+    void eachAdvanceOfADayRunsADailyJobOnce() {
+        String daily = "job.cron=0 0 "
+                + Instant.now().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";
+        var application = applications.start(Plain.class, TEMPORARY, daily);
+        TestClock clock = TestClock.of(application.getBean(RaftNode.class));
+
+        for (int day = 0; day < 30; day++) {
+            clock.advance(Duration.ofDays(1));
+        }
+        clock.advance(Duration.ZERO);
+
+        assertThat(application.getBean(Plain.class).runs.availablePermits()).isEqualTo(30);
     }
 
     private static void awaitTimerAt(RaftNode node, Instant time) {

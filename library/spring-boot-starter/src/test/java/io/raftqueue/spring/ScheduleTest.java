@@ -63,6 +63,16 @@ class ScheduleTest {
         }
     }
 
+    /** 1 May 2027 is a Saturday. */
+    @Test
+    void theFirstWeekdayIsFoundFromEveryHourBeforeIt() {
+        var schedule = new Schedule("0 0 6 1W * *", "Europe/Berlin");
+        Instant tick = Instant.parse("2027-05-03T04:00:00Z");
+        for (int hours = 1; hours < 100; hours++) {
+            assertThat(schedule.next(tick.minus(Duration.ofHours(hours)))).isEqualTo(tick);
+        }
+    }
+
     @Test
     void aStepSendsWhatIsDueAndWaitsForTheNextTick() {
         Instant now = NOON.plusMillis(2_300);

@@ -67,6 +67,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -194,6 +195,11 @@ public abstract class ReplicatedNode
     /** See {@link Workers#areIdle}. */
     public boolean areWorkersIdle() {
         return workers.areIdle();
+    }
+
+    /** See {@link Workers#addIdleCheck}. */
+    public Runnable addIdleCheck(BooleanSupplier idle) {
+        return workers.addIdleCheck(idle);
     }
 
     /** See {@link Workers#onTimeSkipped}. */

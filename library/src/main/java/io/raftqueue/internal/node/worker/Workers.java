@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,8 @@ public final class Workers {
     private final ThreadLocal<@Nullable HandlerContext> current = new ThreadLocal<>();
 
     private final Map<HandlingWorker<?>, Lifecycle> owners = new ConcurrentHashMap<>();
+
+    private final Set<BooleanSupplier> idleChecks = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates an empty set of workers.
@@ -95,7 +99,14 @@ public final class Workers {
 
     /** Returns whether no worker holds a message, or is about to lease one according to local state. */
     public boolean areIdle() {
-        return owners.keySet().stream().allMatch(HandlingWorker::isIdle);
+        return idleChecks.stream().allMatch(BooleanSupplier::getAsBoolean) // first, because they send to workers
+                && owners.keySet().stream().allMatch(HandlingWorker::isIdle);
+    }
+
+    /** Makes {@link #areIdle} include a consumer that is not a worker, and returns what removes it. */
+    public Runnable addIdleCheck(BooleanSupplier idle) {
+        idleChecks.add(idle);
+        return () -> idleChecks.remove(idle);
     }
 
     /** Lets the workers do what is due after a test has advanced the clock. Their timers run in real time. */
