@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -56,6 +58,22 @@ class PoisonMessageTest {
         }
     }
 
+    /** A process with the workers of two queues. Its argument is the server's address. */
+    static final class TwoQueuesProcess {
+        private TwoQueuesProcess() {}
+
+        public static void main(String[] arguments) throws InterruptedException {
+            var client = RaftQueueClient.builder().to(arguments[0]).open();
+            client.queue("reports", PayloadCodec.string()).subscribe(16, delivery -> Thread.sleep(4_000));
+            client.queue("jobs", PayloadCodec.string())
+                    .subscribe(64, delivery -> {
+                        Thread.sleep(300);
+                        Runtime.getRuntime().halt(KILLED);
+                    })
+                    .join();
+        }
+    }
+
     @AfterEach
     void stopProcesses() throws InterruptedException {
         for (Process process : processes) {
@@ -75,15 +93,7 @@ class PoisonMessageTest {
             queue.sendAll(IntStream.range(0, MESSAGES)
                     .mapToObj(i -> i == 4_110 ? "poison" : "job-" + i)
                     .toList());
-            List<String> command = List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-XX:TieredStopAtLevel=1",
-                    "-XX:+UseSerialGC",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    WorkerProcess.class.getName(),
-                    http.address().toString(),
-                    Integer.toString(batchSize));
+            List<String> command = command(WorkerProcess.class, http.address().toString(), Integer.toString(batchSize));
 
             await().atMost(Duration.ofMinutes(4)).pollInSameThread().until(() -> {
                 supervise(workers, command);
@@ -100,6 +110,45 @@ class PoisonMessageTest {
                     .isNotEmpty()
                     .containsOnly(KILLED);
         }
+    }
+
+    @Test
+    void itSparesALongJobOfAQueueThatAllowsFewerDeliveries() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1);
+                HttpAdapter http = HttpAdapter.builder(cluster.node(1))
+                        .address("127.0.0.1:0")
+                        .start()) {
+            RaftNode node = cluster.node(1);
+            RaftQueue<String> jobs = node.queue("jobs", PayloadCodec.string());
+            RaftQueue<String> reports = node.queue("reports", PayloadCodec.string());
+            jobs.configure(settings -> settings.lease(Duration.ofSeconds(2)).maxDeliveries(8));
+            reports.configure(settings -> settings.lease(Duration.ofSeconds(2)).maxDeliveries(4));
+            jobs.send("poison");
+            reports.send("healthy");
+            List<String> command =
+                    command(TwoQueuesProcess.class, http.address().toString());
+
+            await().atMost(Duration.ofMinutes(4)).pollInSameThread().until(() -> {
+                supervise(1, command);
+                return node.queues().stream().allMatch(stats -> stats.acked() + stats.dead() == 1);
+            });
+
+            assertThat(node.queueStats("jobs").dead()).isEqualTo(1);
+            assertThat(node.queueStats("reports").acked()).isEqualTo(1);
+            assertThat(node.queueStats("reports").redelivered()).isPositive();
+        }
+    }
+
+    private static List<String> command(Class<?> main, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName()));
+        command.addAll(List.of(arguments));
+        return command;
     }
 
     private void supervise(int workers, List<String> command) throws IOException {
