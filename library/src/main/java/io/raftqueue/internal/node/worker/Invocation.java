@@ -34,6 +34,9 @@ final class Invocation<M extends HeldMessage> {
     /** Whether it was leased before a handler was free for it. */
     final boolean prefetched;
 
+    /** The tenant of its first message. */
+    final @Nullable String tenant;
+
     /** The messages, which no longer change once the handler has started. */
     final List<M> messages = new ArrayList<>(1);
 
@@ -53,6 +56,7 @@ final class Invocation<M extends HeldMessage> {
     Invocation(M first, int room, boolean prefetched, long now) {
         this.arrivedAt = now;
         this.prefetched = prefetched;
+        this.tenant = first.tenant();
         this.room = room;
         this.bytes = first.size();
         messages.add(first);

@@ -88,6 +88,20 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         return null;
     }
 
+    /** Moves the first matching invocation to the front, unless there is none. A batch that has room is left where it is. */
+    void promote(Predicate<Invocation<M>> filter) {
+        for (Iterator<Invocation<M>> all = invocations.iterator(); all.hasNext(); ) {
+            Invocation<M> invocation = all.next();
+            if (filter.test(invocation)) {
+                if (invocation.room == 0) {
+                    all.remove();
+                    invocations.addFirst(invocation);
+                }
+                return;
+            }
+        }
+    }
+
     /** Removes the first invocation to start it. Its followers stay until {@link #onSucceeded} or {@link #onFailed}. */
     Invocation<M> removeFirst() {
         Invocation<M> first = invocations.remove();

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.worker;
 
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * numbers of leases. Those of a slow tenant all end up in handlers, while most of the others only wait in the buffer.
  *
  * <p>So nothing is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
- * the handlers for one tenant, unless its last handler was quick.
+ * the handlers for one tenant, unless its last handler was quick and it has had the worker to itself for a while. Other
+ * tenants' messages go ahead of those that must wait.
  *
  * @param <M> the message type
  */
@@ -22,6 +24,15 @@ final class SlowTenants<M extends HeldMessage> {
 
     private final Prefetch prefetch;
     private final HandlerTasks<M> tasks;
+    private final InvocationBuffer<M> buffer;
+
+    /** The tenant of the last handler that returned, and how many of its handlers have returned since another tenant's. */
+    private @Nullable String lastTenant;
+
+    private long streak;
+
+    /** Whether the worker has handled the messages of more than one tenant. */
+    private boolean contested;
 
     /** The tenants whose last handler was quick, in the order in which they were first seen. */
     private final Set<String> quick = new LinkedHashSet<>();
@@ -31,17 +42,17 @@ final class SlowTenants<M extends HeldMessage> {
     /** Bridges the time from the end of a slow handler until the tenant's next one proves slow. */
     private final Deadline prefetchPause = new Deadline();
 
-    SlowTenants(Prefetch prefetch, HandlerTasks<M> tasks) {
+    SlowTenants(Prefetch prefetch, HandlerTasks<M> tasks, InvocationBuffer<M> buffer) {
+        this.buffer = buffer;
         this.prefetch = prefetch;
         this.tasks = tasks;
     }
 
-    private static @Nullable String tenant(Invocation<?> invocation) {
-        return invocation.messages.get(0).tenant();
-    }
-
     void onHandled(Invocation<M> invocation, long now) {
-        String tenant = tenant(invocation);
+        String tenant = invocation.tenant;
+        contested |= streak > 0 && !Objects.equals(tenant, lastTenant);
+        streak = Objects.equals(tenant, lastTenant) ? streak + 1 : 1;
+        lastTenant = tenant;
         if (tenant != null && prefetch.isOutlier(now - invocation.startedAt)) {
             quick.remove(tenant);
             pausePrefetch(now);
@@ -75,16 +86,35 @@ final class SlowTenants<M extends HeldMessage> {
         prefetchPause.setNoLaterThan(now + prefetch.patienceNanos());
     }
 
+    /** Returns the first invocation, after letting another tenant's go ahead if it is beyond its tenant's share. */
+    @Nullable
+    Invocation<M> next(int concurrency) {
+        Invocation<M> first = buffer.first();
+        if (first == null || !exceedsShare(first, concurrency)) {
+            return first;
+        }
+        buffer.promote(other -> !Objects.equals(first.tenant, other.tenant));
+        return buffer.first();
+    }
+
     /** Returns which invocations to release instead of starting this one, or null if it may start. */
     @Nullable
     Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency) {
+        return exceedsShare(first, concurrency)
+                ? invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant)
+                : null;
+    }
+
+    private boolean exceedsShare(Invocation<M> first, int concurrency) {
         int half = (concurrency + 1) / 2;
-        String tenant = first.prefetched && tasks.running().size() >= half ? tenant(first) : null;
-        if (tenant == null || !prefetch.isAutomatic() || quick.contains(tenant)) {
-            return null;
+        if (!first.prefetched || !prefetch.isAutomatic() || tasks.running().size() < half) {
+            return false;
         }
-        Predicate<Invocation<M>> ofTenant = invocation -> tenant.equals(tenant(invocation));
-        return count(ofTenant) < half ? null : ofTenant.and(invocation -> invocation.prefetched);
+        String tenant = first.tenant;
+        boolean unproven = tenant != null && !quick.contains(tenant);
+        boolean competes = !Objects.equals(tenant, lastTenant) || (contested && streak < 2L * concurrency);
+        return (unproven || (competes && first.messages.size() == 1)) // a batch may mix tenants
+                && count(running -> Objects.equals(tenant, running.tenant)) >= half;
     }
 
     /** Counts the handlers that have not returned. */

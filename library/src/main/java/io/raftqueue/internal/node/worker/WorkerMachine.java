@@ -108,7 +108,7 @@ final class WorkerMachine<M extends HeldMessage> {
         this.suspects = new Suspects<>(quarantine, buffer, tasks, settlements);
         this.requests = new LeaseRequests<>(prefetch, sizing, this::emit);
         this.acks = new AckPacing(prefetch, sizing, settlements);
-        this.tenants = new SlowTenants<>(prefetch, tasks);
+        this.tenants = new SlowTenants<>(prefetch, tasks, buffer);
     }
 
     // Queries
@@ -635,7 +635,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Returns the first invocation, after releasing those behind a stale message of their run, or beyond a tenant's share. */
     private @Nullable Invocation<M> firstIntact(long now) {
-        for (Invocation<M> first = buffer.first(); first != null; first = buffer.first()) {
+        for (Invocation<M> first = tenants.next(concurrency); first != null; first = tenants.next(concurrency)) {
             Predicate<Invocation<M>> unfit =
                     first.hasStaleMessageOfRun() ? first::equals : tenants.surplus(first, concurrency);
             if (unfit == null) {

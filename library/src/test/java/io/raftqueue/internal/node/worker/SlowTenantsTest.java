@@ -79,6 +79,21 @@ class SlowTenantsTest {
     }
 
     @Test
+    void aQuickTenantThatBeginsToHangLeavesHalfOfTheHandlersToAnother() {
+        receive("other", 1);
+        worker.succeed(startHandlers().get(0));
+        worker.confirm();
+        worker.actions();
+        List<Message> messages = worker.messages(101, 105);
+        messages.forEach(message -> message.tenant = message.id == 105 ? "other" : "quick");
+
+        worker.receive(messages);
+
+        assertThat(startHandlers()).flatMap(ScriptedWorker::handled).containsExactly(101L, 102L, 105L);
+        assertThat(worker.actions()).containsExactly("release 103 104");
+    }
+
+    @Test
     void nothingIsPrefetchedUntilAWhileAfterASlowHandler() {
         receive("slow", 1);
         Task<Message> slow = startHandlers().get(0);

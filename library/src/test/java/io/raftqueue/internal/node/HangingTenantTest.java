@@ -1,0 +1,65 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.util.Collections;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The handlers of a tenant that was quick begin to hang, on a real node. */
+@Tag("slow")
+class HangingTenantTest {
+    private static final int GOOD = 400;
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, 0, false",
+        "3, 100, false",
+        "8, 100, false",
+        "2, 0, true",
+        "2, 100, true",
+        "4, 0, true",
+        "8, 100, true"
+    })
+    void theOtherTenantKeepsAHandler(int concurrency, int quickBefore, boolean remote) throws Exception {
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("127.0.0.1:0").start();
+                var client =
+                        RaftQueueClient.builder().to(http.address().toString()).open()) {
+            RaftQueue<String> queue = (remote ? client : node).queue("jobs", PayloadCodec.string());
+            SendOptions bad = SendOptions.none().tenant("bad");
+            queue.sendAll(Collections.nCopies(quickBefore + 1, "quick"), each -> bad);
+            queue.sendAll(Collections.nCopies(100, "hangs"), each -> bad);
+            queue.sendAll(Collections.nCopies(GOOD, "good"), SendOptions.none()::tenant);
+            var good = new CountDownLatch(GOOD - concurrency);
+            var end = new CountDownLatch(1);
+            var hanging = new AtomicInteger();
+
+            try (Worker worker = queue.subscribe(concurrency, delivery -> {
+                if (delivery.payload().equals("hangs")) {
+                    hanging.incrementAndGet();
+                    end.await();
+                } else if (delivery.payload().equals("good")) {
+                    good.countDown();
+                }
+            })) {
+                boolean served = good.await(60, TimeUnit.SECONDS);
+                String state = good.getCount() + " left, " + hanging + " hanging";
+                end.countDown();
+                assertThat(served).as(state).isTrue();
+            }
+        }
+    }
+}
