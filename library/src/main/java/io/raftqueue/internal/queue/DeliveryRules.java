@@ -85,6 +85,9 @@ final class DeliveryRules {
     boolean processDue(QueueData queue, int dueQueues) {
         int before = processed;
         int end = rules.has(Rule.ISOLATES_QUEUES) ? Math.min(limit, before + Math.max(1, limit / dueQueues)) : limit;
+        // Half is reserved for the rate limits of tenants, or the many delays of one would stop them all.
+        Tenants tenants = queue.tracked.tenants();
+        processed += tenants == null ? 0 : tenants.processDue(time, (end - processed) / 2);
         TrackedMessage message = queue.tracked.nextDue(time);
         while (message != null && processed < end) {
             endLeaseOrDelay(queue, message);
@@ -93,7 +96,6 @@ final class DeliveryRules {
         }
         processed += expireRange(queue, end - processed);
         processed += queue.releasePurged(end - processed, runs);
-        Tenants tenants = queue.tracked.tenants();
         processed += tenants == null ? 0 : tenants.processDue(time, end - processed);
         TokenBucket rateLimit = queue.rateLimit();
         if (rateLimit != null && rateLimit.nextDue() <= time) {

@@ -25,6 +25,9 @@ final class TenantBuckets {
     /** When a bucket with a token is full; otherwise 0. */
     private static final int FULL_AT = 4;
 
+    /** The {@link #generation} in which the row was stored. */
+    private static final int GENERATION = 5;
+
     private static final Summary NEXT_TOKEN = Summary.minimum(0, TOKEN_AT);
     private static final Summary NEXT_FULL = Summary.minimum(1, FULL_AT);
 
@@ -32,7 +35,10 @@ final class TenantBuckets {
     private long messages;
     private long period = Setting.TENANT_RATE_PERIOD.initial();
 
-    /** The rows from this tenant on are those of an earlier rate. They count as full, and are removed in steps. */
+    /** Increases with each change of the rate. Rows of an earlier one are stale: they count as full. Not replicated. */
+    private long generation = 1;
+
+    /** Stale rows are removed in steps, and none is left before this tenant. */
     private long staleFrom = Long.MAX_VALUE;
 
     /** @param changes false if the rows were read from a snapshot with these settings */
@@ -40,6 +46,7 @@ final class TenantBuckets {
         long newMessages = settings.get(Setting.TENANT_RATE_MESSAGES);
         long newPeriod = settings.get(Setting.TENANT_RATE_PERIOD);
         if (changes && !rows.isEmpty() && (messages != newMessages || period != newPeriod)) {
+            generation++;
             staleFrom = 0;
         }
         messages = newMessages;
@@ -77,8 +84,8 @@ final class TenantBuckets {
     }
 
     private TokenBucket bucket(long tenant, long time) {
-        Row row = tenant >= staleFrom ? null : rows.find(tenant);
-        var bucket = row == null
+        Row row = rows.find(tenant);
+        var bucket = row == null || row.get(GENERATION) != generation
                 ? new TokenBucket(messages, period, Long.MAX_VALUE, time)
                 : new TokenBucket(messages, period, row.get(CREDIT), row.get(REFILLED_AT));
         bucket.refill(time);
@@ -89,9 +96,9 @@ final class TenantBuckets {
         if (bucket.fullAt() <= time) {
             rows.remove(tenant);
         } else if (bucket.tokens() == 0) {
-            rows.put(tenant, bucket.credit(), time, bucket.nextDue(), 0);
+            rows.put(tenant, bucket.credit(), time, bucket.nextDue(), 0, generation);
         } else {
-            rows.put(tenant, bucket.credit(), time, 0, bucket.fullAt());
+            rows.put(tenant, bucket.credit(), time, 0, bucket.fullAt(), generation);
         }
     }
 
@@ -105,13 +112,15 @@ final class TenantBuckets {
         return staleFrom < Long.MAX_VALUE ? 0 : Math.min(nextToken(), rows.summarize(NEXT_FULL));
     }
 
-    /** Refills or removes one bucket, and returns its tenant, or -1 if there was none. Something must be due. */
+    /** Refills, removes or passes one bucket, and returns its tenant, or -1 if there was none. Something must be due. */
     long processNextDue(long time) {
         if (staleFrom < Long.MAX_VALUE) {
-            Row stale = rows.ceiling(staleFrom);
-            long tenant = stale == null ? -1 : stale.get(TENANT);
-            rows.remove(tenant);
-            staleFrom = rows.ceiling(staleFrom) == null ? Long.MAX_VALUE : tenant + 1;
+            Row next = rows.ceiling(staleFrom);
+            long tenant = next == null ? -1 : next.get(TENANT);
+            if (next != null && next.get(GENERATION) != generation) {
+                rows.remove(tenant);
+            }
+            staleFrom = next == null || rows.ceiling(tenant + 1) == null ? Long.MAX_VALUE : tenant + 1;
             return tenant;
         }
         Summary due = nextToken() <= time ? NEXT_TOKEN : NEXT_FULL;
@@ -125,8 +134,13 @@ final class TenantBuckets {
         return rows.heapBytes();
     }
 
-    /** Writes varints: the first stale tenant plus 1, or 0; the count; then each row, with the distance of its tenant. */
+    /**
+     * Writes varints: {@link #staleFrom} plus 1, or 0; the count; then each row, with the distance of its tenant, and from
+     * that tenant on a flag for a stale one.
+     */
     void write(Image image) {
+        long flaggedFrom = staleFrom;
+        long current = generation;
         image.out().putVarint(staleFrom == Long.MAX_VALUE ? 0 : staleFrom + 1).putVarint(rows.size());
         image.add(rows, (frozen, out) -> {
             long previous = -1;
@@ -136,6 +150,9 @@ final class TenantBuckets {
                     out.putVarint(row.get(column));
                 }
                 previous = row.get(TENANT);
+                if (previous >= flaggedFrom) {
+                    out.putFlag(row.get(GENERATION) != current);
+                }
             }
         });
     }
@@ -149,11 +166,13 @@ final class TenantBuckets {
                 left > 0;
                 left--) {
             tenant += in.getVarint(1, TenantNames.MAX_NUMBER, "distance of a tenant");
-            long[] row = {tenant, 0, 0, 0, 0};
+            long[] row = {tenant, 0, 0, 0, 0, 0};
             for (int column = CREDIT; column <= FULL_AT; column++) {
                 row[column] = in.getVarint(0, Long.MAX_VALUE / 2, "rate limit of a tenant");
             }
-            boolean hasRate = messages > 0 || tenant >= staleFrom;
+            boolean isStale = tenant >= staleFrom && in.getFlag();
+            row[GENERATION] = isStale ? generation - 1 : generation;
+            boolean hasRate = messages > 0 || isStale;
             if (!isKnown.test(tenant) || !hasRate || (row[TOKEN_AT] == 0) == (row[FULL_AT] == 0)) {
                 throw in.malformed("the rate limit of tenant " + tenant + " not allowed here");
             }

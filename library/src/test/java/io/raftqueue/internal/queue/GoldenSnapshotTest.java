@@ -328,6 +328,18 @@ class GoldenSnapshotTest {
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
+    @Test
+    void level9MarksTheBucketsOfAnEarlierRate() {
+        QueueState state = new QueueState();
+        apply(state, 9, 3, new Command.Configure("q", Map.of(Setting.TENANT_RATE_MESSAGES, 1L)));
+        apply(state, 9, 4, new Command.SendAll("q", List.of(ofTenant("a"), ofTenant("b"))));
+        Command take = new Command.Take("q", 1);
+        apply(state, 9, 5, take, new Command.Configure("q", Map.of(Setting.TENANT_RATE_MESSAGES, 2L)), take);
+
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/tenants-v9.txt").bytes("stale"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
     private static MessageBody ofTenant(String tenant) {
         return new MessageBody(new byte[5], "text/plain", Map.of("raftqueue.tenant", tenant), 3, null);
     }

@@ -165,6 +165,10 @@ final class StateWithLog {
         return body.withHeaders(Map.of(ReservedHeaders.GROUP, group));
     }
 
+    static MessageBody ofTenant(String tenant, MessageBody body) {
+        return body.withHeaders(Map.of(ReservedHeaders.TENANT, tenant));
+    }
+
     static String text(MessageBody body) {
         return new String(body.payload(), StandardCharsets.UTF_8).trim();
     }
