@@ -92,6 +92,11 @@ public final class HeapCapacity implements AutoCloseable {
     /** The last one of each queue. Sends of that size may keep failing although the smallest would fit. */
     private final Map<String, RejectedSend> rejectedSends = new ConcurrentHashMap<>();
 
+    private record Tenant(String queue, String name) {}
+
+    /** Likewise for the tenants that were rejected ahead of their queue. */
+    private final Map<Tenant, RejectedSend> rejectedTenants = new ConcurrentHashMap<>();
+
     public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.nextCollection = new AtomicLong(nanoTime.getAsLong());
@@ -126,7 +131,12 @@ public final class HeapCapacity implements AutoCloseable {
         heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
-        rejectedSends.values().removeIf(send -> nanoTime.getAsLong() - send.nanos() > REJECTION_MEMORY_NANOS);
+        rejectedSends.values().removeIf(this::isOutdated);
+        rejectedTenants.values().removeIf(this::isOutdated);
+    }
+
+    private boolean isOutdated(RejectedSend send) {
+        return nanoTime.getAsLong() - send.nanos() > REJECTION_MEMORY_NANOS;
     }
 
     /** Adds room for the pages that exist twice while a snapshot is written. */
@@ -170,14 +180,16 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Whether sends of this tenant are rejected, although the queue may still accept those of others. Thread-safe. */
     public boolean refusesSends(String queue, String tenant) {
-        return refusesSends(queue)
-                || fullTenants(queue, 0, limits.stateForSends()).contains(tenant);
+        RejectedSend last = rejectedTenants.get(new Tenant(queue, tenant));
+        long bytes = last == null ? MESSAGE_BYTES + TENANT_BYTES : last.bytes();
+        return isFull(queue, bytes, limits.stateForSends())
+                || fullTenants(queue, bytes, limits.stateForSends()).contains(tenant);
     }
 
-    /** Returns the tenants that hold too much in relation to how much their queue may still grow. */
+    /** Returns the tenants that hold too much in relation to how much their queue may still grow; none if it is full. */
     private Set<String> fullTenants(String queue, long addedBytes, long limit) {
         Map<String, Long> tenants = usage.byTenant().getOrDefault(queue, Map.of());
-        if (tenants.isEmpty()) {
+        if (tenants.isEmpty() || isFull(queue, MESSAGE_BYTES + TENANT_BYTES, limit)) {
             return Set.of();
         }
         long pending = inFlight.used() + addedBytes;
@@ -185,7 +197,7 @@ public final class HeapCapacity implements AutoCloseable {
                 limit - state.used() - pending,
                 (RESERVE_FACTOR * remainingReserve(pending) - usedBy(queue)) / (RESERVE_FACTOR + 1));
         return tenants.entrySet().stream()
-                .filter(tenant -> charged(tenant.getValue()) > TENANT_FACTOR * room)
+                .filter(tenant -> charged(tenant.getValue()) > TENANT_FACTOR * Math.max(0, room))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
@@ -198,6 +210,7 @@ public final class HeapCapacity implements AutoCloseable {
             List<SendingCommand.TargetedSend> sends = targetedSends(command);
             if (full.contains(tenant)
                     && (sends.isEmpty() || sends.get(i).queue().equals(queue))) {
+                rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(addedBytes, nanoTime.getAsLong()));
                 return new OverloadedException("not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
                         + " " + TenantText.HEAP_SHARE_USED + " in this node's heap: queue " + queue + " takes "
@@ -225,7 +238,10 @@ public final class HeapCapacity implements AutoCloseable {
         boolean drains = leases || command instanceof SendingCommand.AckAndSend;
         String queue = largestTarget(command);
         long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        if (isFull(queue, addedBytes, limit)) {
+        OverloadedException ofTenant = tenantRejection(command, queue, addedBytes, limit);
+        if (ofTenant != null) {
+            return ofTenant;
+        } else if (isFull(queue, addedBytes, limit)) {
             if (!drains) {
                 rejectedSends.put(queue, new RejectedSend(addedBytes, nanoTime.getAsLong()));
             }
@@ -240,7 +256,7 @@ public final class HeapCapacity implements AutoCloseable {
                     + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
                     + " the application's own memory, or give it more heap");
         }
-        return tenantRejection(command, queue, addedBytes, limit);
+        return null;
     }
 
     private static List<SendingCommand.TargetedSend> targetedSends(Command command) {

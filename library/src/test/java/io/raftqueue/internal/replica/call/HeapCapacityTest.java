@@ -7,6 +7,7 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with 600,000 bytes of heap has capacity for some ten thousand tracked messages. */
 @Tag("deterministic")
@@ -139,6 +141,59 @@ class HeapCapacityTest {
         assertThat(capacity.refusesLeases("q")).isFalse();
         assertThat(rejection(sendDelayed())).hasMessageContainingAll("queue q has used up its share", "more heap");
         assertUnharmed("healthy");
+    }
+
+    @Test
+    void largeTenantsAreRejectedFirst() {
+        fillWithTenant("large", 100);
+        fillWithTenant("large", 1);
+        assertThat(rejection(sendAs("large", 1))).hasMessageContainingAll("tenant large has used up", "purge");
+        assertThat(isRejected(sendAs("small", 100))).isFalse();
+        assertThat(isRejected(sendDelayed())).as("without a tenant").isFalse();
+
+        assertThat(fillWithTenant("second", 10)).isGreaterThan(100);
+        assertThat(isRejected(sendAs("small", 1))).isFalse();
+        assertThat(isRejected(lease())).isFalse();
+        var followUp = new SendingCommand.TargetedSend("q", ofTenant("large"));
+        assertThat(isRejected(
+                        new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), List.of(followUp))))
+                .as("its workers go on")
+                .isFalse();
+        assertUnharmed("healthy");
+
+        apply(new PurgeTenant("q", "large", Long.MAX_VALUE, PurgeTenant.MAX_MESSAGES));
+        assertThat(isRejected(sendAs("large", 1))).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 1_000})
+    void onlyTheTenantWhoseBatchWasRefusedIsReported(int batchSize) {
+        apply(sendAs("small", 1));
+        fillWithTenant("large", batchSize);
+
+        assertThat(rejection(sendAs("large", batchSize))).hasMessageContaining("tenant large has used up");
+        assertThat(capacity.refusesSends("q", "large")).isTrue();
+        assertThat(capacity.refusesSends("q", "small")).isFalse();
+
+        apply(new PurgeTenant("q", "large", Long.MAX_VALUE, PurgeTenant.MAX_MESSAGES));
+        capacity.refresh(state);
+        assertThat(capacity.refusesSends("q", "large")).isFalse();
+    }
+
+    private int fillWithTenant(String tenant, int batchSize) {
+        int sent = 0;
+        for (; !isRejected(sendAs(tenant, batchSize)) && sent < 100_000; sent += batchSize) {
+            apply(sendAs(tenant, batchSize));
+        }
+        return sent;
+    }
+
+    private static Command sendAs(String tenant, int count) {
+        return new SendingCommand.SendEach("q", Collections.nCopies(count, ofTenant(tenant)));
+    }
+
+    private static SendingCommand.OutgoingMessage ofTenant(String tenant) {
+        return new SendingCommand.OutgoingMessage(PLAIN.withHeaders(Map.of(ReservedHeaders.TENANT, tenant)), -1, -1);
     }
 
     /** A producer of batches is stopped although a single message would still fit. */
