@@ -94,7 +94,7 @@ class RollingUpgradeIT {
     }
 
     /** A transfer may be refused or time out while the node catches up, so it is repeated. */
-    private static void lead(ThreeNodeCluster cluster, int node) {
+    static void lead(ThreeNodeCluster cluster, int node) {
         await().atMost(NodeProcess.TIMEOUT).until(() -> {
             cluster.node(cluster.leader()).post("/members/" + ThreeNodeCluster.id(node) + "/lead", "");
             return cluster.leader() == node;

@@ -66,6 +66,9 @@ final class Servers implements AutoCloseable {
     private volatile long respondedAt;
     private volatile ServerInfo info = ServerInfo.UNKNOWN;
 
+    /** The format level of the cluster in the last response; 0 before the first. */
+    private volatile int level;
+
     @GuardedBy("this")
     private String searchedLeader = "";
 
@@ -110,6 +113,7 @@ final class Servers implements AutoCloseable {
             lastError = "";
             respondedAt = clock.nanoTime();
             info = reply.response().server();
+            level = reply.response().level();
             followLeader(index, reply.response().server());
             return reply;
         } catch (AttemptFailure e) {
@@ -335,10 +339,18 @@ final class Servers implements AutoCloseable {
         return servers.get(current).isLegacy();
     }
 
-    /** Whether that server would reject a whole request that has this command in it. */
+    /**
+     * Whether that server might reject a whole request that has this command in it. The fence that opens a session reveals
+     * the level before any command is sent.
+     */
     boolean cannotDecode(Command command) {
-        return servers.get(current).lacksLevel7()
-                && command.withoutOptionalParts().level() > CommandCodec.LEVEL_6;
+        if (servers.get(current).lacksLevel7()) {
+            return command.withoutOptionalParts().level() > CommandCodec.LEVEL_6;
+        }
+        int known = level;
+        return known > 0
+                && known < CommandCodec.LEVEL
+                && command.withoutOptionalParts().level() > Math.max(CommandCodec.LEVEL_8, known);
     }
 
     /** Returns why the last request got no response, or an empty string if it got one. */
