@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * Plants defects in workers, runs, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with its
- * default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
+ * Plants defects in workers, runs, tenants, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
+ * its default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
  */
 @Tag("campaign")
 class SimulationMutantsTest {
@@ -62,6 +62,11 @@ class SimulationMutantsTest {
                 "new HeadRun(List.of(next), 1, next.fetchBytes())",
                 "new HeadRun(List.of(next), 1, 0)"),
         RUNS_ARE_FOUND_BY_A_SCAN(NODES, "queue/LeasedRuns", "queue.tracked.nextInRun(runEnd, next)", "next + 1"),
+        RUNS_IGNORE_THE_LIMITS_OF_A_TENANT(
+                NODES, "queue/LeasedRuns", "&& queue.tracked.allowance(tenant, time) > 0", ""),
+        TENANTS_USE_NO_TOKENS(NODES, "queue/Tenants", "buckets.consume(tenant, messages, time);", ""),
+        TENANT_MISSES_THE_NEW_HEAD_OF_A_GROUP(
+                NODES, "queue/TrackedMessages", "useTenants().onAvailabilityChanged(message);", ""),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(
                 NODES,
                 "queue/RedrivePage",

@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
@@ -71,7 +72,13 @@ final class ReferenceModel {
         MAX_LEASED_IGNORED,
         BURST_UNBOUNDED,
         RETRY_ID_IGNORED,
-        MOVE_IGNORES_CAPACITY;
+        MOVE_IGNORES_CAPACITY,
+        SERVED_TENANT_KEEPS_ITS_TURN,
+        TENANT_MAX_LEASED_IGNORED;
+
+        boolean needsTenants() {
+            return compareTo(SERVED_TENANT_KEEPS_ITS_TURN) >= 0;
+        }
 
         /** Whether only the commands of level 7 reveal it. */
         boolean needsJobs() {
@@ -129,8 +136,13 @@ final class ReferenceModel {
             this.body = body;
         }
 
+        String tenant() {
+            return Objects.requireNonNullElse(content.tenant(), TenantModel.NONE);
+        }
+
         private boolean follows(Message head, int count) {
             return id == head.id + count
+                    && tenant().equals(head.tenant())
                     && bodyQueue == head.bodyQueue
                     && body == head.body + count
                     && deliveries == head.deliveries
@@ -168,6 +180,7 @@ final class ReferenceModel {
         long failed;
         long lastRequeueEntry;
         final RedriveModel redrives = new RedriveModel();
+        final TenantModel tenants = new TenantModel(this);
         long secondaryUid;
         long secondaryBodies;
         String deadLetterQueue;
@@ -351,6 +364,7 @@ final class ReferenceModel {
         long burst =
                 bug == InjectedBug.BURST_UNBOUNDED ? Long.MAX_VALUE : queue.setting(Setting.RATE_PERIOD) + 200 * rate;
         queue.credit = Math.min(burst, queue.credit + millis * rate);
+        queue.tenants.refill(millis);
     }
 
     /** Makes a message ready. It has no name any more if another message has taken it. */
@@ -553,6 +567,8 @@ final class ReferenceModel {
             return take(queue, take);
         } else if (command instanceof Command.Purge) {
             return purge(queue);
+        } else if (command instanceof PurgeTenant purge) {
+            return new Result.Purged(queue.tenants.purge(purge.tenant(), purge.belowId(), purge.max()));
         } else if (command instanceof Command.Configure configure) {
             return configure(queue, configure);
         }
@@ -561,6 +577,7 @@ final class ReferenceModel {
 
     private ModelQueue create(String name, long epochMillis) {
         ModelQueue queue = new ModelQueue(++uids, floor);
+        queue.tenants.bug = bug;
         long salt = queues.values().stream()
                 .mapToLong(other -> other.metadata.idSalt())
                 .filter(other -> other != 0)
@@ -603,6 +620,10 @@ final class ReferenceModel {
             long period = queue.setting(Setting.RATE_PERIOD);
             long accrued = queue.setting(Setting.RATE_MESSAGES) == 0 ? period : Math.min(period, queue.credit);
             queue.credit = accrued * then.get(Setting.RATE_PERIOD) / period;
+        }
+        if (then.get(Setting.TENANT_RATE_MESSAGES) != queue.setting(Setting.TENANT_RATE_MESSAGES)
+                || then.get(Setting.TENANT_RATE_PERIOD) != queue.setting(Setting.TENANT_RATE_PERIOD)) {
+            queue.tenants.onRateChanging();
         }
         queue.deadLetterQueue = target;
         queue.settings.putAll(then);
@@ -739,7 +760,7 @@ final class ReferenceModel {
             }
             return true;
         }
-        if (!leased && freeLeases(queue) <= 0) {
+        if (!leased && Math.min(freeLeases(queue), queue.tenants.freeLeases(message.tenant())) <= 0) {
             return false;
         }
         long millis = extend.leaseMillis() < 0 ? queue.setting(Setting.LEASE) : extend.leaseMillis();
@@ -905,6 +926,7 @@ final class ReferenceModel {
 
     private void requeue(ModelQueue queue, Message message) {
         queue.lastRequeueEntry = index;
+        queue.tenants.onArriving(message);
         comeBack(queue, message);
         message.deliveries = 0;
         message.expirations = 0;
@@ -978,7 +1000,8 @@ final class ReferenceModel {
             }
             then.add(new Message(0, messages.get(i).message(), 0, 0));
         }
-        if (exceedsCapacity(queue, then)) {
+        if (exceedsCapacity(queue, then)
+                || then.stream().anyMatch(each -> queue.tenants.overflows(each.tenant(), then))) {
             queue.refused += messages.size();
             return new Result.Refused(Result.Refusal.QUEUE_FULL);
         }
@@ -998,12 +1021,14 @@ final class ReferenceModel {
         message.priority = sending.scheduling().priority();
         message.name = name(sending);
         message.tracked = delay > 0 || grouped || ownTime || willBeKept || message.priority > 0 || message.name != null;
+        message.tracked |= sending.message().tenant() != null;
         message.timeToLive = sending.scheduling().ttlFromQueue() ? -1 : sending.timeToLiveMillis();
         message.expires = ttl == 0 ? 0 : time + ttl;
         if (delay > 0) {
             message.state = StoredState.DELAYED;
             message.until = time + delay;
         }
+        queue.tenants.onArriving(message);
         queue.messages.put(id, message);
         queue.sent++;
         return id;
@@ -1095,15 +1120,30 @@ final class ReferenceModel {
             return invalid;
         }
         for (Draft draft : drafts.values()) {
-            if (draft.stored > 0 && exceedsCapacity(draft.queue, draft.live)) {
+            Result.Refused full = draft.stored > 0 && exceedsCapacity(draft.queue, draft.live)
+                    ? new Result.Refused(Refusal.QUEUE_FULL, draft.firstPosition)
+                    : checkTenants(sends, draft);
+            if (full != null) {
                 draft.queue.refused += draft.stored;
-                return new Result.Refused(Refusal.QUEUE_FULL, draft.firstPosition);
+                return full;
             }
         }
         long created = drafts.keySet().stream()
                 .filter(name -> !queues.containsKey(name))
                 .count();
         return queues.size() + created > maxQueues ? new Result.Refused(Refusal.TOO_MANY_QUEUES) : null;
+    }
+
+    /** The result names the tenant only to a sender that knows tenants. */
+    private Result.Refused checkTenants(List<TargetedSend> sends, Draft draft) {
+        for (int i = 0; i < sends.size(); i++) {
+            String tenant = new Message(0, sends.get(i).message(), 0, 0).tenant();
+            if (queues.get(sends.get(i).queue()) == draft.queue && draft.queue.tenants.overflows(tenant, draft.live)) {
+                boolean named = sends.get(i).sending().scheduling().hasTenant();
+                return new Result.Refused(Refusal.QUEUE_FULL, i, named ? tenant : null);
+            }
+        }
+        return null;
     }
 
     private MessageBody earlierContent(Draft draft, MessageBody message) {
@@ -1172,7 +1212,7 @@ final class ReferenceModel {
                 .toList();
         Result.Refused refused = check(sends, keyUse, null);
         if (refused != null) {
-            return sends.size() == 1 || refused.reason() == Refusal.QUEUE_FULL
+            return refused.tenant() == null && (sends.size() == 1 || refused.reason() == Refusal.QUEUE_FULL)
                     ? new Result.Refused(refused.reason())
                     : refused;
         }
@@ -1249,7 +1289,9 @@ final class ReferenceModel {
         }
         Result.Refused refused = check(ack.sends(), KeyUse.IGNORED, done);
         if (refused != null) {
-            return refused.reason() == Refusal.TOO_LARGE ? refused : new Result.Refused(refused.reason());
+            return refused.reason() == Refusal.TOO_LARGE || refused.tenant() != null
+                    ? refused
+                    : new Result.Refused(refused.reason());
         }
         List<TargetedSend> sends = ack.sends()
                 .subList(
@@ -1286,6 +1328,7 @@ final class ReferenceModel {
                 message.name = returned.message().name();
                 message.lostName = before.lostName;
                 comeBack(queue, message);
+                queue.tenants.onArriving(message);
                 queue.messages.put(id, message);
                 queue.taken--;
                 queue.putBack++;
@@ -1303,6 +1346,7 @@ final class ReferenceModel {
         gone.forEach(message -> queue.messages.remove(message.id));
         queue.in(state -> state == StoredState.LEASED).forEach(message -> message.purged = true);
         queue.returnable.clear();
+        queue.tenants.onQueuePurged();
         queue.purged += gone.size();
         return new Result.Purged(gone.size());
     }
@@ -1321,18 +1365,20 @@ final class ReferenceModel {
                     .sorted(Comparator.comparing((Message message) -> message.deliveries > 0))
                     .toList();
         }
-        return queue.ready();
+        return queue.tenants.deliverable();
     }
 
     /** Returns one run, which ends where ids or bodies stop being consecutive, or a limit is reached. */
     private List<Message> head(ModelQueue queue, int max, long maxBytes) {
         List<Message> run = new ArrayList<>();
         long bytes = 0;
-        for (Message next : ready(queue)) {
+        List<Message> ready = ready(queue);
+        long turnLength = ready.isEmpty() ? 0 : queue.tenants.turnLength(ready);
+        for (Message next : ready) {
             bytes += next.content.payload().length;
             boolean overLimit = !run.isEmpty() && maxBytes > 0 && bytes > maxBytes;
             if (queue.setting(Setting.PAUSED) == 1
-                    || run.size() == max
+                    || run.size() == Math.min(max, turnLength)
                     || overLimit
                     || hasExpired(next)
                     || (!run.isEmpty() && !next.follows(run.get(0), run.size()))) {
@@ -1353,8 +1399,9 @@ final class ReferenceModel {
     }
 
     private void removeUndeliverableHeads(ModelQueue queue) {
-        while (queue.setting(Setting.PAUSED) == 0 && !queue.ready().isEmpty()) {
-            Message head = queue.ready().get(0);
+        while (queue.setting(Setting.PAUSED) == 0
+                && !queue.tenants.deliverable().isEmpty()) {
+            Message head = queue.tenants.deliverable().get(0);
             if (hasExpired(head)) {
                 expire(queue, head);
             } else if (isExhausted(queue, head)) {
@@ -1365,15 +1412,16 @@ final class ReferenceModel {
         }
     }
 
-    /** Delivers runs with equal delivery counts. Only the very first message may exceed the byte limit. */
+    /** Delivers runs with equal delivery counts, or with any among tenants. Only the very first message may exceed the byte limit. */
     private List<Result> fetch(
             ModelQueue queue,
             long max,
             long maxBytes,
             boolean multiRun,
-            int mixesFrom,
+            int mixesWithoutTenantsFrom,
             Pipelining pipelining,
             Function<List<Message>, Result> deliver) {
+        int mixesFrom = queue.tenants.count() > 0 ? 0 : mixesWithoutTenantsFrom;
         List<Result> parts = new ArrayList<>();
         long messagesLeft = Math.max(0, Math.min(max, queue.tokens()));
         long bytesLeft = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
@@ -1402,6 +1450,7 @@ final class ReferenceModel {
             messagesLeft -= run.size();
             queue.credit -= run.size() * queue.setting(Setting.RATE_PERIOD);
             delivered.addAll(run);
+            run.forEach(queue.tenants::onServed);
             parts.add(deliver.apply(run));
         } while (multiRun && messagesLeft > 0 && bytesLeft > 0);
         return parts;
@@ -1412,6 +1461,8 @@ final class ReferenceModel {
         Message next = delivered.isEmpty() ? null : queue.nextInGroup(delivered.get(delivered.size() - 1));
         boolean continues = next != null
                 && next.state == StoredState.READY
+                && next.tenant().equals(delivered.get(delivered.size() - 1).tenant())
+                && queue.tenants.allowance(next.tenant()) > 0
                 && !hasExpired(next)
                 && !isExhausted(queue, next)
                 && delivered.stream()
@@ -1429,7 +1480,9 @@ final class ReferenceModel {
                 .takeWhile(message -> message.content.group() == null
                         && !(sequential
                                 && delivered.stream()
-                                        .anyMatch(each -> each.content.group() == null && each.id > message.id)))
+                                        .anyMatch(each -> each.content.group() == null
+                                                && each.tenant().equals(message.tenant())
+                                                && each.id > message.id)))
                 .toList();
     }
 
@@ -1499,12 +1552,13 @@ final class ReferenceModel {
                             lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED,
                             0);
                 });
-        Map<String, List<Message>> runs = new HashMap<>();
+        Map<List<String>, List<Message>> runs = new HashMap<>();
         for (Message message : all) {
             if (message.content.group() == null
                     ? lease.pipelining().sequential()
                     : lease.pipelining().isEnabled()) {
-                message.run = runs.computeIfAbsent(message.content.group(), group -> new ArrayList<>());
+                message.run = runs.computeIfAbsent(
+                        Arrays.asList(message.content.group(), message.tenant()), key -> new ArrayList<>());
                 message.run.add(message);
             }
         }

@@ -1,9 +1,13 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.fuzz.FuzzTarget;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.GoldenBytes;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.wire.MalformedBytesException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -17,13 +21,14 @@ public final class StateFuzzTargets {
     }
 
     private static FuzzTarget state() {
-        List<byte[]> seeds = GoldenBytes.all(
+        List<byte[]> seeds = new ArrayList<>(GoldenBytes.all(
                 "/golden/snapshots-v1.txt",
                 "/golden/snapshots-v5.txt",
                 "/golden/snapshots-v6.txt",
                 "/golden/snapshots-v7.txt",
                 "/golden/snapshots-v8.txt",
-                "/golden/snapshots-v9.txt");
+                "/golden/snapshots-v9.txt"));
+        seeds.addAll(withTenants());
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
@@ -31,5 +36,21 @@ public final class StateFuzzTargets {
                     return CommandCodec.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);
+    }
+
+    /** Tenants with ready, leased and dead messages and with buckets, before and after a change of their rate. */
+    private static List<byte[]> withTenants() {
+        var node = new StateWithLog();
+        MessageBody body = StateWithLog.body("m", 1);
+        node.set("q", Setting.TENANT_RATE_MESSAGES, 10);
+        for (String tenant : List.of("a", "b", "a tenant whose name takes more than one row", "a", "b")) {
+            node.send("q", StateWithLog.ofTenant(tenant, body), body);
+        }
+        node.reject("q", node.lease("q", 3).subList(1, 2), null);
+        byte[] before = node.state.snapshot();
+        node.applyAll(List.of(
+                new Command.Configure("q", Map.of(Setting.TENANT_RATE_MESSAGES, 1L, Setting.TENANT_MAX_LEASED, 2L)),
+                new Command.Take("q", 1)));
+        return List.of(before, node.state.snapshot());
     }
 }

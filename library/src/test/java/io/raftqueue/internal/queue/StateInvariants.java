@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -36,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies entries to a state, and checks what holds for any commands: no fetch exceeds its bytes, groups are leased in
  * order, the work of an entry is in proportion to what it names and changes, and the leader's own commands are small and
- * copy bodies faithfully. {@link RedriveInvariants} adds those of redrives. It keeps every body, so that the sizes are the
- * real ones and not those that the state records.
+ * copy bodies faithfully. {@link RedriveInvariants} and {@link TenantInvariants} add their own. It keeps every body, so
+ * that the sizes are the real ones and not those that the state records.
  */
 public final class StateInvariants {
     /** How often an entry may read a tracked message for each command, and each message that it names or changes. */
@@ -59,6 +60,7 @@ public final class StateInvariants {
     private final QueueState state;
     private final Consumer<String> onViolation;
     private final RedriveInvariants redrives;
+    private final TenantInvariants tenants;
     private final Map<Location, MessageBody> bodies = new HashMap<>();
 
     /** The encoded bytes that the log must still keep, by body queue. */
@@ -73,6 +75,7 @@ public final class StateInvariants {
         this.state = state;
         this.onViolation = onViolation;
         this.redrives = new RedriveInvariants(state, this, onViolation);
+        this.tenants = new TenantInvariants(state, this, onViolation);
     }
 
     /** Returns the body that is or was at this location. */
@@ -106,10 +109,13 @@ public final class StateInvariants {
                 List<Fetched> fetched = fetched(applied.results().get(i));
                 allowedReads += READS_PER_MESSAGE * (1 + namedMessages(command) + fetched.size());
                 allowedReads += READS_PER_MESSAGE * restOfRuns(command, fetched);
+                allowedReads += READS_PER_MESSAGE * scannedLeases(command, before);
                 checkOwnCommand(command);
                 if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
                     checkFetchBytes(command, fetched);
                     checkGroupOrder(command, fetched, commands);
+                    fetched.forEach(
+                            each -> tenants.onFetched(command, each.message().id(), bodies.get(each.location())));
                 }
                 for (Fetched each : fetched) {
                     runEnds.put(each.message(), each.runEnd());
@@ -123,6 +129,7 @@ public final class StateInvariants {
                     reads <= allowedReads,
                     "work: entry " + index + " read " + reads + " messages, not " + allowedReads);
             redrives.after(commands, applied.results(), recorder.moved);
+            tenants.after(commands, commands.stream().allMatch(StateInvariants::holdsMessages));
         }
         return outcome;
     }
@@ -224,6 +231,14 @@ public final class StateInvariants {
         return changed;
     }
 
+    /** A purge looks at each lease of its queue. */
+    private static long scannedLeases(Command command, List<ReplicatedQueueStats> before) {
+        return before.stream()
+                .filter(queue -> command instanceof PurgeTenant && queue.name().equals(command.queue()))
+                .mapToLong(queue -> queue.deliveries().leased())
+                .sum();
+    }
+
     private static long namedMessages(Command command) {
         if (command instanceof DeliveryCommand.SettleCommand settle) {
             return (long) settle.deliveries().size() + command.bodies();
@@ -311,6 +326,7 @@ public final class StateInvariants {
                 Slot slot = slots.get(firstSlot + i);
                 MessageBody body = slot.command().body(slot.number());
                 bodies.put(new Location(bodyQueue, firstBody + i), body);
+                tenants.onStored(body);
                 retained.merge(bodyQueue, (long) MessageCodec.encodedSize(body), Long::sum);
                 List<Rewritten> copies = copies(slot.command());
                 if (!copies.isEmpty()) {

@@ -15,6 +15,7 @@ import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Mutations;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -29,6 +30,7 @@ import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -55,6 +57,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares the state with a reference model on random batches from three members, with duplicates, gaps and restarts. A
@@ -74,13 +77,22 @@ class StateModelTest {
 
     private static final int JOBS_SEEDS = Integer.getInteger("seeds.jobs", 6 + SEEDS / 4);
 
+    /** Seeds from this one on, and their negatives, also use tenants. */
+    private static final long FIRST_TENANTS_SEED = 1_000_000_000_000L;
+
+    private static final int TENANTS_SEEDS = Integer.getInteger("seeds.tenants", 1 + SEEDS / 8);
+
     /** Negative seeds are like those with jobs, and also run redrives. */
-    private static long[] allSeeds(int withJobs) {
-        long first = FIRST_JOBS_SEED + Long.getLong("simulation.seed", 0);
-        return LongStream.concat(
+    private static long[] allSeeds(int withJobs, int withTenants) {
+        long offset = Long.getLong("simulation.seed", 0);
+        return Stream.of(
                         LongStream.range(0, SEEDS),
-                        LongStream.range(first, first + withJobs)
-                                .flatMap(seed -> seed % 2 == 0 ? LongStream.of(seed, -seed) : LongStream.of(seed)))
+                        LongStream.range(0, withJobs)
+                                .map(number -> FIRST_JOBS_SEED + offset + number)
+                                .flatMap(seed -> seed % 2 == 0 ? LongStream.of(seed, -seed) : LongStream.of(seed)),
+                        LongStream.range(0, withTenants)
+                                .map(number -> (FIRST_TENANTS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
+                .flatMapToLong(seeds -> seeds)
                 .toArray();
     }
 
@@ -88,7 +100,7 @@ class StateModelTest {
     void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
-        for (long seed : one == null ? allSeeds(JOBS_SEEDS) : new long[] {one}) {
+        for (long seed : one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS) : new long[] {one}) {
             Run run = new Run(seed, InjectedBug.NONE);
             try {
                 run.run();
@@ -112,7 +124,8 @@ class StateModelTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
     void injectedBugIsDetected(InjectedBug bug) {
-        LongStream seeds = bug.needsJobs() ? LongStream.range(FIRST_JOBS_SEED, FIRST_JOBS_SEED + 40) : seeds(40);
+        long first = bug.needsTenants() ? FIRST_TENANTS_SEED : FIRST_JOBS_SEED;
+        LongStream seeds = bug.needsJobs() ? LongStream.range(first, first + 40) : seeds(40);
         assertThat(seeds).as("seeds that detect it").anyMatch(seed -> {
             try {
                 new Run(seed, bug).run();
@@ -129,7 +142,7 @@ class StateModelTest {
      */
     @Test
     void perEntryLimitsAreNotObservable() {
-        for (long seed : allSeeds(JOBS_SEEDS / 3)) {
+        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3)) {
             Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
                 run.run();
@@ -212,6 +225,7 @@ class StateModelTest {
 
         private final boolean jobs;
         private final boolean redrives;
+        private final boolean tenants;
 
         /** The steps of redrives that a leader has prepared. */
         private final List<Command> steps = new ArrayList<>();
@@ -238,6 +252,7 @@ class StateModelTest {
             model = new ReferenceModel(
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
             redrives = seed < 0;
+            tenants = Math.abs(seed) >= FIRST_TENANTS_SEED;
             jobs = redrives || seed >= FIRST_JOBS_SEED;
             random = new Random(seed);
             idles = seed % 2 == 1;
@@ -400,6 +415,11 @@ class StateModelTest {
             if (jobs) {
                 compareSelections(name, queue);
             }
+            if (tenants) {
+                List<TenantStats> expected = queue.tenants.list();
+                assertThat(state.tenants(name, TenantStats.MAX_LISTED)).isEqualTo(expected);
+                assertThat(restored.tenants(name, TenantStats.MAX_LISTED)).isEqualTo(expected);
+            }
             for (StoredMessage message : all) {
                 ReferenceModel.Message plain = queue.messages.get(message.id());
                 assertThat(message.state()).isEqualTo(plain.state);
@@ -459,13 +479,14 @@ class StateModelTest {
         private static ReplicatedQueueStats expectedStats(String name, ReferenceModel.ModelQueue queue, int tokens) {
             List<ReferenceModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<ReferenceModel.Message> available = queue.ready();
-            ReferenceModel.Message head = available.isEmpty() ? null : available.get(0);
+            ReferenceModel.Message head =
+                    queue.tenants.deliverable().stream().findFirst().orElse(null);
             return new ReplicatedQueueStats(
                     name,
                     queue.uid,
                     ready.size(),
                     queue.bytes(),
-                    head == null ? queue.nextId : head.id,
+                    head == null ? queue.firstUntracked() : head.id,
                     queue.nextId,
                     ready.isEmpty() ? 0 : ready.get(0).content.sentAtMillis(),
                     queue.taken,
@@ -487,8 +508,8 @@ class StateModelTest {
                                     .filter(message -> message.priority > 0)
                                     .count(),
                             tokens,
-                            0,
-                            false),
+                            queue.tenants.count(),
+                            head == null && !available.isEmpty()),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress());
@@ -554,6 +575,8 @@ class StateModelTest {
             String queue = anyQueue();
             if (redrives && random.nextInt(4) == 0) {
                 return redriveCommand(queue);
+            } else if (tenants && random.nextInt(3) == 0) {
+                return tenantCommand(queue);
             } else if (jobs && random.nextBoolean()) {
                 return jobCommand(queue);
             }
@@ -616,6 +639,66 @@ class StateModelTest {
         /** With jobs, most commands meet in two queues. */
         private String anyQueue() {
             return "q" + random.nextInt(jobs && random.nextInt(4) > 0 ? 2 : MAX_QUEUES + 1);
+        }
+
+        /** Keeps a backlog of several tenants moving, and changes their limits. */
+        private Command tenantCommand(String queue) {
+            return switch (random.nextInt(20)) {
+                case 0 -> new Command.Configure(queue, Map.of(Setting.TENANT_MAX_LEASED, (long) random.nextInt(4)));
+                case 1, 2 ->
+                    new Command.Configure(
+                            queue,
+                            Map.of(
+                                    Setting.TENANT_RATE_MESSAGES,
+                                    random.nextInt(3) * 3L,
+                                    Setting.TENANT_RATE_PERIOD,
+                                    1_000L - 700L * random.nextInt(2)));
+                case 3 -> new Command.Configure(queue, Map.of(Setting.TENANT_MAX_MESSAGES, random.nextInt(3) * 4L));
+                case 4 -> {
+                    long belowId = random.nextBoolean() ? anyId(queue) : Long.MAX_VALUE;
+                    yield new PurgeTenant(queue, "t" + random.nextInt(3), belowId, 1 + random.nextInt(6));
+                }
+                case 5, 6, 7, 8, 9 -> sendBacklog(queue);
+                case 10, 11, 12, 13 ->
+                    new DeliveryCommand.Lease(
+                            queue,
+                            1 + random.nextInt(9),
+                            0,
+                            1_000,
+                            7,
+                            null,
+                            true,
+                            0,
+                            true,
+                            random.nextBoolean() ? Pipelining.NONE : new Pipelining(4, random.nextBoolean()));
+                case 14 -> new Command.Take(queue, 1 + random.nextInt(9), 0, true);
+                case 15 ->
+                    new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), random.nextInt(2) * 100L, true);
+                case 16 -> nack(queue);
+                default -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue));
+            };
+        }
+
+        /** Sends several messages of one tenant. Other tenants use the same groups. */
+        private Command sendBacklog(String queue) {
+            Map<String, String> headers = withTenant(
+                    random.nextBoolean() ? Map.of() : Map.of(ReservedHeaders.GROUP, "g" + random.nextInt(5)));
+            return new SendingCommand.SendEach(
+                    queue,
+                    Stream.generate(() ->
+                                    new SendingCommand.OutgoingMessage(message().withHeaders(headers), -1, -1))
+                            .limit(2 + random.nextInt(3))
+                            .toList());
+        }
+
+        /** Adds one of three tenants, or none. */
+        private Map<String, String> withTenant(Map<String, String> headers) {
+            int tenant = tenants ? random.nextInt(4) : 3;
+            Map<String, String> all = new HashMap<>(headers);
+            if (tenant < 3) {
+                all.put(ReservedHeaders.TENANT, "t" + tenant);
+            }
+            return all;
         }
 
         private Command jobCommand(String queue) {
@@ -684,7 +767,9 @@ class StateModelTest {
         private SendingCommand.OutgoingMessage job() {
             int priority = Math.max(0, random.nextInt(5) * 3 - 3);
             Scheduling.OnName onName = Scheduling.OnName.values()[random.nextInt(3)];
-            Map<String, String> headers = new HashMap<>();
+            Map<String, String> headers = withTenant(Map.of());
+            // A released client forwards the header without knowing it.
+            boolean hasTenant = !headers.isEmpty() && random.nextInt(4) > 0;
             if (priority > 0) {
                 headers.put(ReservedHeaders.PRIORITY, String.valueOf(priority));
             }
@@ -701,7 +786,7 @@ class StateModelTest {
                             key),
                     random.nextInt(6) == 0 ? 300 : -1,
                     random.nextInt(6) == 0 ? 200 + random.nextInt(1_000) : -1,
-                    new Scheduling(priority, onName, false));
+                    new Scheduling(priority, onName, false, false, hasTenant));
         }
 
         private Command configureJobs(String queue) {
@@ -733,11 +818,15 @@ class StateModelTest {
                             time()));
         }
 
-        /** Draws no random numbers, which would change the scenarios that detect the injected bugs. */
+        /** Without tenants it draws no random numbers, which would change the scenarios that detect the injected bugs. */
         private Command redrive(String queue) {
             ReplicatedQueueStats stats = state.stats(queue);
             var body = new MessageBody(
-                    new byte[(int) (index % 5)], "text/plain", Map.of(":priority", "" + index % 3), 0, null);
+                    new byte[(int) (index % 5)],
+                    "text/plain",
+                    withTenant(Map.of(":priority", "" + index % 3)),
+                    0,
+                    null);
             List<Rewritten> messages = new ArrayList<>();
             for (StoredMessage message : state.messages(queue, EnumSet.allOf(StoredState.class), 0, 4)) {
                 long stale = (index + message.id()) % 11 == 0 ? 1 : 0;
@@ -826,7 +915,7 @@ class StateModelTest {
                 MessageBody message = new MessageBody(
                         new byte[random.nextInt(20) == 0 ? 9 : key % 6],
                         "text/plain",
-                        grouped ? Map.of(ReservedHeaders.GROUP, "g" + key % 3) : Map.of(),
+                        withTenant(grouped ? Map.of(ReservedHeaders.GROUP, "g" + key % 3) : Map.of()),
                         random.nextInt(100_000),
                         key < 6 ? "k" + key + grouped : null);
                 sendings.add(new SendingCommand.OutgoingMessage(
@@ -929,7 +1018,8 @@ class StateModelTest {
         }
 
         private MessageBody message() {
-            return new MessageBody(new byte[random.nextInt(9)], "text/plain", Map.of(), random.nextInt(100_000), null);
+            return new MessageBody(
+                    new byte[random.nextInt(9)], "text/plain", withTenant(Map.of()), random.nextInt(100_000), null);
         }
 
         private long serial(int member) {
@@ -968,10 +1058,11 @@ class StateModelTest {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(longs = {FIRST_JOBS_SEED + 1, FIRST_TENANTS_SEED})
     @Tag("slow")
-    void corruptedSnapshotsAreRejectedOrRoundTrip() {
-        Run run = new Run(FIRST_JOBS_SEED + 1, InjectedBug.NONE);
+    void corruptedSnapshotsAreRejectedOrRoundTrip(long scenario) {
+        Run run = new Run(scenario, InjectedBug.NONE);
         run.run();
         byte[] snapshot = run.state.snapshot();
         int refused = 0;

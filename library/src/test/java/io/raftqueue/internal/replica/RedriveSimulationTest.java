@@ -20,7 +20,7 @@ class RedriveSimulationTest {
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
     @ParameterizedTest
-    @CsvSource({"MIXED, 2", "LARGE, 6", "MANY, 6"})
+    @CsvSource({"MIXED, 2", "LARGE, 6", "MANY, 6", "TENANTS, 6"})
     void redrivesRunsAndCleaningHoldUnderFaults(Shape shape, int share) {
         var completed = new AtomicInteger();
         var rewrites = new AtomicInteger();

@@ -25,6 +25,7 @@ import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -59,7 +60,9 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         /** Those on the bytes that a redrive, the mover of dead letters and the cleaner handle in a step. */
         LARGE(7, 12),
         /** Those on the number of messages in such a step. */
-        MANY(4, 600);
+        MANY(4, 600),
+        /** Those of each tenant. */
+        TENANTS(12, 10);
 
         final int batches;
         final int batchSize;
@@ -158,12 +161,18 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
 
     private void configure(SimulatedMember at) {
         long capacity = shape == Shape.MIXED ? 20L * nodes.random.nextInt(2) : 0;
+        Map<Setting, Long> settings = new EnumMap<>(Map.of(Setting.MAX_DELIVERIES, 3L));
+        if (shape == Shape.TENANTS) {
+            settings.put(Setting.TENANT_MAX_LEASED, 6L);
+            settings.put(Setting.TENANT_RATE_MESSAGES, 20L);
+            settings.put(Setting.TENANT_MAX_MESSAGES, 25L);
+        }
         submit(at, new Command.Configure(DEAD_LETTERS, capacity, 0));
         submit(
                 at,
                 new Command.Configure(
                         QUEUE,
-                        Map.of(Setting.MAX_DELIVERIES, 3L),
+                        settings,
                         new ConfigureOptions(
                                 ConfigureOptions.Precondition.ABSENT,
                                 hasDeadLetterQueue ? DEAD_LETTERS : null,
@@ -174,10 +183,14 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
 
     private void send(SimulatedMember at) {
         int groups = oneOf(0, 0, 1, 3, shape.batchSize / 4);
+        int tenant = shape == Shape.TENANTS ? oneOf(0, 1, 1, 2, 3) : 0;
         List<SendingCommand.OutgoingMessage> messages = new ArrayList<>();
         for (int i = 0; i < shape.batchSize; i++) {
             boolean delayed = nodes.random.nextInt(6) == 0;
             Map<String, String> headers = new HashMap<>();
+            if (tenant > 0) {
+                headers.put(ReservedHeaders.TENANT, "t" + tenant);
+            }
             if (groups > 0 && !delayed) {
                 headers.put(ReservedHeaders.GROUP, "g" + i % groups);
             }
