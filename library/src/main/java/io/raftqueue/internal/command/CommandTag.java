@@ -59,7 +59,12 @@ public enum CommandTag {
     REDRIVE_STEP(42, 8, RedriveStep::read),
     CANCEL_REDRIVE(43, 8, (queue, in, bodies) -> new CancelRedrive(queue, in.getNumber("id of a redrive"))),
     ACK_LEASED(44, 8, DeliveryCommand.AckLeased::read),
-    PURGE_TENANT(45, 9, PurgeTenant::read);
+    PURGE_TENANT(45, 9, PurgeTenant::read),
+    LEASE_TRACKED(
+            46,
+            9,
+            (queue, in, bodies) ->
+                    DeliveryCommand.Lease.readWithOrder(queue, in, bodies).asTrackedOnly());
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -77,6 +77,7 @@ public sealed interface DeliveryCommand extends Command {
      * @param epochMillis the sender's wall clock, to record and report the messages' first delivery; 0 for neither
      * @param forWorker whether the result reports {@linkplain Result.Leased#expirations expired leases}. A worker keeps
      *     suspects apart itself, so it also gets redeliveries with different counts together
+     * @param trackedOnly whether it passes over the messages that use no heap yet, and those that must follow them
      */
     record Lease(
             String queue,
@@ -88,10 +89,36 @@ public sealed interface DeliveryCommand extends Command {
             boolean multiRun,
             long epochMillis,
             boolean forWorker,
-            Pipelining pipelining)
+            Pipelining pipelining,
+            boolean trackedOnly)
             implements DeliveryCommand {
         /** A lease that expires in the same step. The delivery counts, and can be settled until the next one. */
         public static final long INSTANT = -1;
+
+        public Lease(
+                String queue,
+                int max,
+                long maxBytes,
+                long leaseMillis,
+                long secret,
+                @Nullable String consumer,
+                boolean multiRun,
+                long epochMillis,
+                boolean forWorker,
+                Pipelining pipelining) {
+            this(
+                    queue,
+                    max,
+                    maxBytes,
+                    leaseMillis,
+                    secret,
+                    consumer,
+                    multiRun,
+                    epochMillis,
+                    forWorker,
+                    pipelining,
+                    false);
+        }
 
         public Lease(
                 String queue,
@@ -135,6 +162,14 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         public Lease withMax(int messages) {
+            return with(messages, trackedOnly);
+        }
+
+        public Lease asTrackedOnly() {
+            return with(max, true);
+        }
+
+        private Lease with(int messages, boolean onlyTracked) {
             return new Lease(
                     queue,
                     messages,
@@ -145,7 +180,8 @@ public sealed interface DeliveryCommand extends Command {
                     multiRun,
                     epochMillis,
                     forWorker,
-                    pipelining);
+                    pipelining,
+                    onlyTracked);
         }
 
         /** Returns this lease without the options of level 8, unless members of the given level know them. */
@@ -156,7 +192,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         private boolean hasLevel8Options() {
-            return forWorker || pipelining.isEnabled();
+            return forWorker || pipelining.isEnabled() || trackedOnly;
         }
 
         private boolean hasOptions() {
@@ -166,7 +202,7 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public CommandTag tag() {
             if (hasLevel8Options()) {
-                return CommandTag.LEASE_WITH_ORDER;
+                return trackedOnly ? CommandTag.LEASE_TRACKED : CommandTag.LEASE_WITH_ORDER;
             }
             return hasOptions() ? CommandTag.LEASE_WITH_OPTIONS : CommandTag.LEASE;
         }

@@ -98,6 +98,7 @@ public final class QueueStatsCodec {
                         extended ? in.getSmallNumber("prioritized") : 0,
                         extended ? in.getSmallNumber("tokens") : 0,
                         0,
+                        false,
                         false),
                 extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
                 QueueMetadata.NONE,

@@ -80,6 +80,8 @@ public record ReplicatedQueueStats(
      * @param tenants the number of tenants that have messages other than dead letters; not sent to clients
      * @param tenantsThrottled whether every tenant that has an available message has reached a limit. Clients see those
      *     messages as blocked instead
+     * @param trackedAmongTenants whether there are tenants, and a lease of {@linkplain DeliveryCommand.Lease#trackedOnly
+     *     tracked messages} would find one; not sent to clients
      */
     public record Deliveries(
             int leased,
@@ -95,9 +97,10 @@ public record ReplicatedQueueStats(
             int prioritized,
             int tokens,
             int tenants,
-            boolean tenantsThrottled) {
+            boolean tenantsThrottled,
+            boolean trackedAmongTenants) {
         /** The stats of a queue that has never leased a message. */
-        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, 0, 0, false);
+        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, 0, 0, false, false);
     }
 
     /**

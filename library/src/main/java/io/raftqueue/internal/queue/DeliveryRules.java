@@ -131,19 +131,19 @@ final class DeliveryRules {
      * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
      * reach or that have been returned since, and dead-letters those that have no delivery left.
      */
-    private boolean mayDeliver(QueueData queue) {
+    private boolean mayDeliver(QueueData queue, boolean trackedOnly) {
         if (queue.setting(Setting.PAUSED) == 1) {
             return false;
         }
         while (true) {
-            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time);
-            if (!expired && !hasExhaustedHead(queue)) {
+            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time, trackedOnly);
+            if (!expired && !hasExhaustedHead(queue, trackedOnly)) {
                 return true;
             } else if (removedHeads == MAX_REMOVED_HEADS) {
                 return false;
             }
             removedHeads++;
-            TrackedMessage head = queue.trackedHead();
+            TrackedMessage head = queue.trackedHead(trackedOnly);
             if (head == null) {
                 expireRange(queue, 1);
             } else if (expired) {
@@ -154,8 +154,8 @@ final class DeliveryRules {
         }
     }
 
-    private static boolean hasExhaustedHead(QueueData queue) {
-        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead() : null;
+    private static boolean hasExhaustedHead(QueueData queue, boolean trackedOnly) {
+        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead(trackedOnly) : null;
         return head != null && isExhausted(queue, head);
     }
 
@@ -178,6 +178,7 @@ final class DeliveryRules {
                 take.maxBytes() > 0 && rules.has(Rule.RECORDS_SIZES) ? queue.tracked.limitTake(take.max()) : take.max(),
                 take.maxBytes(),
                 take.multiRun(),
+                false,
                 Integer.MAX_VALUE,
                 null,
                 run -> parts.add(queue.take(run, batch)));
@@ -187,9 +188,9 @@ final class DeliveryRules {
     Result lease(QueueData queue, DeliveryCommand.Lease lease) {
         long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
         int max = Math.min(lease.max(), freeLeases(queue));
-        LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease.pipelining(), time) : null;
+        LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease, time) : null;
         List<List<TrackedMessage>> fetched = new ArrayList<>(1);
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), mixesFrom(lease), inRuns, run -> {
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.trackedOnly(), mixesFrom(lease), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
             fetched.add(messages);
             if (inRuns == null || inRuns.add(messages)) {
@@ -241,6 +242,7 @@ final class DeliveryRules {
             int max,
             long maxBytes,
             boolean multiRun,
+            boolean trackedOnly,
             int mixesCountsFrom,
             @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
@@ -254,12 +256,12 @@ final class DeliveryRules {
         }
         long bytesLeft = maxBytes;
         int deliveries = 0;
-        for (int runs = 0; mayDeliver(queue) && messagesLeft > 0; runs++) {
+        for (int runs = 0; mayDeliver(queue, trackedOnly) && messagesLeft > 0; runs++) {
             HeadRun run = inRuns == null ? null : inRuns.continuation();
             long room = maxBytes == 0 ? Long.MAX_VALUE : bytesLeft;
             if (run == null || !mayFollow(run, deliveries, mixesFrom, room)) {
                 run = inRuns == null
-                        ? queue.headRun(messagesLeft, bytesLeft, time)
+                        ? queue.headRun(messagesLeft, bytesLeft, time, trackedOnly)
                         : inRuns.head(messagesLeft, bytesLeft);
             }
             if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesFrom, room))) {

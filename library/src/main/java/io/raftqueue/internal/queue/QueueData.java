@@ -149,10 +149,17 @@ final class QueueData {
         return settings.get(setting);
     }
 
+    /** @param trackedOnly whether to pass over the range, here and in the methods below */
+    private Tenants.@Nullable Turn nextTurn(boolean trackedOnly) {
+        return trackedOnly && !range.isEmpty()
+                ? tracked.nextTurnBefore(range.firstId())
+                : tracked.nextTurn(!range.isEmpty());
+    }
+
     /** Returns the next message to deliver if it is tracked; null if it is in the range or none can be delivered. */
     @Nullable
-    TrackedMessage trackedHead() {
-        return trackedHead(tracked.nextTurn(!range.isEmpty()));
+    TrackedMessage trackedHead(boolean trackedOnly) {
+        return trackedHead(nextTurn(trackedOnly));
     }
 
     private @Nullable TrackedMessage trackedHead(Tenants.@Nullable Turn turn) {
@@ -164,8 +171,8 @@ final class QueueData {
     }
 
     /** Whether the next message to deliver has expired. */
-    boolean hasExpiredHead(long time) {
-        TrackedMessage head = trackedHead();
+    boolean hasExpiredHead(long time, boolean trackedOnly) {
+        TrackedMessage head = trackedHead(trackedOnly);
         long expires = head == null ? range.expires(range.firstId()) : head.expires;
         return expires > 0 && expires <= time;
     }
@@ -304,8 +311,8 @@ final class QueueData {
      *
      * @param maxBytes 0 for no limit. The first message is included whatever its size
      */
-    HeadRun headRun(int wanted, long maxBytes, long time) {
-        Tenants.Turn turn = tracked.nextTurn(!range.isEmpty());
+    HeadRun headRun(int wanted, long maxBytes, long time, boolean trackedOnly) {
+        Tenants.Turn turn = nextTurn(trackedOnly);
         if (turn == null) {
             return HeadRun.NONE;
         }
@@ -551,7 +558,8 @@ final class QueueData {
 
     ReplicatedQueueStats stats() {
         Tenants tenants = tracked.tenants();
-        Tenants.Turn turn = tracked.nextTurn(!range.isEmpty());
+        int tenantCount = tenants == null ? 0 : tenants.count();
+        Tenants.Turn turn = nextTurn(false);
         TrackedMessage head = trackedHead(turn);
         return new ReplicatedQueueStats(
                 name,
@@ -578,8 +586,9 @@ final class QueueData {
                         counters.failed,
                         tracked.prioritized(),
                         rateLimit == null ? 0 : rateLimit.tokens(),
-                        tenants == null ? 0 : tenants.count(),
-                        turn == null && (!range.isEmpty() || tracked.hasAvailable())),
+                        tenantCount,
+                        turn == null && (!range.isEmpty() || tracked.hasAvailable()),
+                        tenantCount > 0 && (head != null || nextTurn(true) != null)),
                 settings,
                 metadata,
                 redrives.progress());

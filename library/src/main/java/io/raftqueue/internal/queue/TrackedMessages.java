@@ -224,6 +224,17 @@ final class TrackedMessages {
      */
     Tenants.@Nullable Turn nextTurn(boolean hasRange) {
         int priorityOfNone = Math.max(available == 0 ? -1 : live.highestPriorityWithoutTenant(), hasRange ? 0 : -1);
+        return nextTurn(priorityOfNone);
+    }
+
+    /** Like {@link #nextTurn(boolean)}, but passes over a range that starts at this id, and what must follow it. */
+    Tenants.@Nullable Turn nextTurnBefore(long rangeId) {
+        int priority = live.highestPriorityWithoutTenant();
+        TrackedMessage first = priority == 0 ? live.first(MessageTable.availableWithoutTenantTag(0), 0) : null;
+        return nextTurn(first != null && first.id > rangeId ? -1 : priority);
+    }
+
+    private Tenants.@Nullable Turn nextTurn(int priorityOfNone) {
         if (tenants != null) {
             return tenants.next(priorityOfNone, count(StoredState.LEASED));
         }

@@ -99,6 +99,11 @@ public final class ReplicaFacade {
         return core.heap.refusesSends(queue);
     }
 
+    /** See {@code HeapCapacity.restrict}. */
+    public Command restrict(Command command) {
+        return core.heap.restrict(command, this::queueStats);
+    }
+
     public boolean refusesLeases(String queue) {
         return core.heap.refusesLeases(queue);
     }

@@ -223,6 +223,7 @@ public class GoldenCommandsTest {
         var body = new MessageBody(new byte[0], "text/plain", Map.of("raftqueue.tenant", "a"), 0, null);
         var send = new SendingCommand.SendEach("q", List.of(new OutgoingMessage(body, -1, -1, Scheduling.TENANT)));
         Map<String, CommandBatch> batches = new TreeMap<>();
+        batches.put("lease-tracked", batch(9, new DeliveryCommand.Lease("q", 8, 9, 0, 10).asTrackedOnly()));
         batches.put("purge-tenant", batch(9, new PurgeTenant("q", "a", 300, 5)));
         batches.put("send-with-tenant", batch(9, send));
         assertPinned("/golden/commands-v9.txt", batches);

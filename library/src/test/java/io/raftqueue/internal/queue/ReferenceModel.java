@@ -815,7 +815,10 @@ final class ReferenceModel {
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return ackAndSend(queue, ack);
         } else if (command instanceof DeliveryCommand.Lease lease) {
-            return lease(queue, lease);
+            queue.tenants.trackedOnly = lease.trackedOnly();
+            Result result = lease(queue, lease);
+            queue.tenants.trackedOnly = false;
+            return result;
         } else if (command instanceof DeliveryCommand.Ack ack) {
             return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> ack(queue, delivery));
         } else if (command instanceof DeliveryCommand.AckLeased ack) {

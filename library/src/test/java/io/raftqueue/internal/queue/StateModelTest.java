@@ -509,7 +509,9 @@ class StateModelTest {
                                     .count(),
                             tokens,
                             queue.tenants.count(),
-                            head == null && !available.isEmpty()),
+                            head == null && !available.isEmpty(),
+                            queue.tenants.count() > 0
+                                    && !queue.tenants.deliverable(true).isEmpty()),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress());
@@ -670,7 +672,8 @@ class StateModelTest {
                             true,
                             0,
                             true,
-                            random.nextBoolean() ? Pipelining.NONE : new Pipelining(4, random.nextBoolean()));
+                            random.nextBoolean() ? Pipelining.NONE : new Pipelining(4, random.nextBoolean()),
+                            random.nextInt(3) == 0);
                 case 14 -> new Command.Take(queue, 1 + random.nextInt(9), 0, true);
                 case 15 ->
                     new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), random.nextInt(2) * 100L, true);

@@ -28,6 +28,9 @@ final class TenantModel {
     /** Those that had no token when the rate changed. They wait for the next entry. */
     private final Set<String> waitingForNewRate = new HashSet<>();
 
+    /** Set during a lease that passes over the untracked messages, and those that must follow them. */
+    boolean trackedOnly;
+
     InjectedBug bug = InjectedBug.NONE;
 
     TenantModel(ModelQueue queue) {
@@ -114,8 +117,16 @@ final class TenantModel {
 
     /** Returns the available messages within the limits of their tenants. The first is delivered next. */
     List<Message> deliverable() {
+        return deliverable(trackedOnly);
+    }
+
+    List<Message> deliverable(boolean onlyTracked) {
+        long end = onlyTracked ? queue.firstUntracked() : Long.MAX_VALUE;
         Map<String, Long> leased = new HashMap<>();
         return queue.ready().stream()
+                .filter(message -> message.id < end
+                        || message.priority > 0
+                        || !message.tenant().equals(NONE))
                 .filter(message -> allowance(message.tenant()) > 0)
                 .sorted(Comparator.comparing((Message message) -> -message.priority)
                         .thenComparing(message -> leased.computeIfAbsent(message.tenant(), this::leased))

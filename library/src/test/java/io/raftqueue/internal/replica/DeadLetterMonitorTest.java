@@ -80,7 +80,7 @@ class DeadLetterMonitorTest {
                 0,
                 0,
                 0,
-                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false),
+                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false),
                 ReplicatedQueueStats.Settings.INITIAL,
                 QueueMetadata.NONE,
                 List.of());

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.EncodedMessages;
@@ -152,6 +153,23 @@ public final class HeapCapacity implements AutoCloseable {
     /** Whether leases of this queue's untracked messages are rejected. Thread-safe. */
     public boolean refusesLeases(String queue) {
         return isFull(queue, MESSAGE_BYTES, limits.stateForLeases());
+    }
+
+    /**
+     * Returns the command to submit in place of this one. Tenants take turns with the untracked messages, so while those are
+     * rejected, a lease must pass over them. Thread-safe.
+     */
+    public Command restrict(Command submitted, Function<String, @Nullable ReplicatedQueueStats> queues) {
+        if (!(submitted.unwrap() instanceof DeliveryCommand.Lease lease) || !refusesLeases(lease.queue())) {
+            return submitted;
+        }
+        ReplicatedQueueStats queue = queues.apply(lease.queue());
+        if (queue == null || !queue.deliveries().trackedAmongTenants()) {
+            return submitted;
+        }
+        return submitted instanceof ClientCommand client
+                ? new ClientCommand(client.session(), client.request(), client.position(), lease.asTrackedOnly())
+                : lease.asTrackedOnly();
     }
 
     /** Whether sends that add a tracked message or a key to this queue are rejected. Thread-safe. */
@@ -319,9 +337,10 @@ public final class HeapCapacity implements AutoCloseable {
         Command command = submitted.unwrap();
         if (command instanceof SendingCommand.AckAndSend ack) {
             return Math.max(0, growth(ack.sends(), queues) - MESSAGE_BYTES); // it removes one
-        } else if (command instanceof DeliveryCommand.Lease) {
+        } else if (command instanceof DeliveryCommand.Lease lease) {
             ReplicatedQueueStats from = queues.apply(command.queue());
             return from == null
+                            || lease.trackedOnly()
                             || from.available(true) == 0
                             || from.deliveries().headTracked()
                     ? 0

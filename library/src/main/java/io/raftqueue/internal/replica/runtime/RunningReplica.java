@@ -227,7 +227,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
-    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
+    public CompletableFuture<Result> submit(Command submitted, long deadlineNanos, Consumer<@Nullable Result> late) {
+        Command command = core.restrict(submitted);
         long growth = HeapCapacity.growth(command, core::queueStats);
         return enter(submission(command, growth, late, deadlineNanos), core.rejection(command, growth), core::submit);
     }
@@ -242,7 +243,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         List<CompletableFuture<Result>> results = new ArrayList<>(commands.size());
         List<Submission> admitted = new ArrayList<>(commands.size());
         try {
-            for (Command command : commands) {
+            for (Command submitted : commands) {
+                Command command = core.restrict(submitted);
                 long growth = HeapCapacity.growth(command, core::queueStats);
                 Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
                 results.add(call.caller);

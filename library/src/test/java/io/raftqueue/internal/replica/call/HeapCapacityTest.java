@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -178,6 +179,28 @@ class HeapCapacityTest {
         apply(new PurgeTenant("q", "large", Long.MAX_VALUE, PurgeTenant.MAX_MESSAGES));
         capacity.refresh(state);
         assertThat(capacity.refusesSends("q", "large")).isFalse();
+    }
+
+    /** The untracked messages can neither be leased in the turns of tenants, nor hold them up. */
+    @Test
+    void tenantsAreServedWhileUntrackedMessagesAreRefused() {
+        var delayed = new SendingCommand.OutgoingMessage(ofTenant("small").message(), 1_000, -1);
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(20, delayed)));
+        failUntilRejected("q", NackType.REJECT);
+        apply(new Command.SendAll("q", Collections.nCopies(1_000, PLAIN)));
+        time = 1_000;
+        apply(new DeliveryCommand.PassTime("q"));
+
+        var lease = new DeliveryCommand.Lease("q", 8, 0, 0, 7, null, true, 0);
+        for (int request = 1; request <= 3; request++) {
+            Command restricted = capacity.restrict(new ClientCommand(1, request, 0, lease), state::stats);
+            assertThat(isRejected(restricted)).isFalse();
+            apply(restricted);
+        }
+
+        assertThat(state.tenants("q", 1).get(0).leased()).isEqualTo(20);
+        assertThat(state.stats("q").deliveries().leased()).isEqualTo(20);
+        assertThat(rejection(capacity.restrict(lease, state::stats))).hasMessageContaining("nothing was leased");
     }
 
     private int fillWithTenant(String tenant, int batchSize) {
