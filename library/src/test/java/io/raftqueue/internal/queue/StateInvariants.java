@@ -5,6 +5,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.MoveDeadLetters;
@@ -109,7 +110,7 @@ public final class StateInvariants {
                 List<Fetched> fetched = fetched(applied.results().get(i));
                 allowedReads += READS_PER_MESSAGE * (1 + namedMessages(command) + fetched.size());
                 allowedReads += READS_PER_MESSAGE * restOfRuns(command, fetched);
-                allowedReads += READS_PER_MESSAGE * scannedLeases(command, before);
+                allowedReads += READS_PER_MESSAGE * scannedMessages(command, before);
                 checkOwnCommand(command);
                 if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
                     checkFetchBytes(command, fetched);
@@ -231,11 +232,13 @@ public final class StateInvariants {
         return changed;
     }
 
-    /** A purge looks at each lease of its queue. */
-    private static long scannedLeases(Command command, List<ReplicatedQueueStats> before) {
+    /** The purge of a tenant looks at each lease of its queue, and a step of an extension at the next messages. */
+    private static long scannedMessages(Command command, List<ReplicatedQueueStats> before) {
         return before.stream()
-                .filter(queue -> command instanceof PurgeTenant && queue.name().equals(command.queue()))
-                .mapToLong(queue -> queue.deliveries().leased())
+                .filter(queue -> queue.name().equals(command.queue()))
+                .mapToLong(queue -> command instanceof PurgeTenant
+                        ? queue.deliveries().leased()
+                        : command instanceof ExtendExpiry ? queue.totalMessages() : 0)
                 .sum();
     }
 

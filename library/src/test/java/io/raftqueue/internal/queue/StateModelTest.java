@@ -556,10 +556,22 @@ class StateModelTest {
         private CommandBatch batch(int member, long serial) {
             List<Command> commands = new ArrayList<>();
             for (int i = random.nextInt(5); i >= 0; i--) {
-                commands.add(command());
+                Command next = command();
+                // The model does not know which of two equally old retry ids a full table forgets first.
+                if (!(rules instanceof TinyLimits
+                        && hasRetryId(next)
+                        && commands.stream().anyMatch(Run::hasRetryId))) {
+                    commands.add(next);
+                }
             }
             commands.forEach(command -> tried.add(command.getClass()));
             return new CommandBatch(node(member), epochs[member], serial, commands);
+        }
+
+        private static boolean hasRetryId(Command command) {
+            return command.unwrap() instanceof SendingCommand.SendEach send
+                    && send.mode() != null
+                    && send.mode().retryId() != null;
         }
 
         /** Returns a random command. Some are client commands, and some of those are retries. */
