@@ -8,7 +8,6 @@ import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -127,11 +126,11 @@ final class TenantRules {
     /** Divides the queue's heap bytes among its largest tenants by their messages. Empty if it has no tenants. */
     static Map<String, Long> heapUsage(QueueData queue) {
         Tenants tenants = queue.tracked.tenants();
+        Map<String, Long> bytes = new TreeMap<>();
         if (tenants == null || tenants.allMessages() + tenants.allDead() == 0) {
-            return Collections.emptyMap();
+            return bytes;
         }
         long bytesPerMessage = queue.indexedBytes / queue.tracked.size();
-        Map<String, Long> bytes = new TreeMap<>();
         bytes.put(NO_NAME, bytesPerMessage * (queue.tracked.size() - tenants.allMessages() - tenants.allDead()));
         for (long tenant : tenants.largest(LISTED_IN_HEAP_USAGE)) {
             bytes.put(

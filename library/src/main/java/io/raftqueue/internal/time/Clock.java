@@ -13,6 +13,7 @@ import java.util.concurrent.locks.Condition;
  */
 public interface Clock {
     /** The clock of this machine. */
+    @SuppressWarnings("ClassInitializationDeadlock") // only this initializer uses that class
     Clock SYSTEM = new SystemClock();
 
     /** Returns the monotonic time, in nanoseconds from an arbitrary origin. */

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.Condition;
 public final class SkippingClock implements Clock {
     private final AtomicLong skipped = new AtomicLong();
 
-    /** @throws ArithmeticException if the total exceeds 292 years */
+    /** Advances the clock. Throws ArithmeticException if the total exceeds 292 years. */
     public void skip(Duration time) {
         skipped.accumulateAndGet(time.toNanos(), Math::addExact);
     }

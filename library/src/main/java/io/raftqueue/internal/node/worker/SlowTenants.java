@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link WorkerMachine} that keeps automatic prefetching from defeating fairness. The queue gives tenants equal
  * numbers of leases. Those of a slow tenant all end up in handlers, while most of the others only wait in the buffer.
  *
- * <p>So nothing is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
+ * <p>So little is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
  * the handlers for one tenant, unless its last handler was quick and it has had the worker to itself for a while. Other
  * tenants' messages go ahead of those that must wait.
  *
@@ -63,8 +63,8 @@ final class SlowTenants<M extends HeldMessage> {
         }
     }
 
-    /** Closes the prefetch window if a tenant's handler is slow, or was a moment ago. */
-    void limitPrefetch(long now) {
+    /** Shrinks the prefetch window if a tenant's handler is slow, or was a moment ago. */
+    void limitPrefetch(int concurrency, long now) {
         if (quick.isEmpty() && !prefetchPause.isSet()) {
             return;
         }
@@ -77,7 +77,7 @@ final class SlowTenants<M extends HeldMessage> {
         }
         prefetchPause.expire(now);
         if (prefetchPause.isSet()) {
-            prefetch.restart();
+            prefetch.shrinkTo(concurrency);
         }
     }
 

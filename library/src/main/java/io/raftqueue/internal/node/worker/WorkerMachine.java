@@ -674,7 +674,7 @@ final class WorkerMachine<M extends HeldMessage> {
             }
             return;
         }
-        tenants.limitPrefetch(now);
+        tenants.limitPrefetch(concurrency, now);
         int window = prefetch.window(concurrency, buffer, now);
         int slots = concurrency - tasks.running().size() - buffer.size();
         int forSlots =

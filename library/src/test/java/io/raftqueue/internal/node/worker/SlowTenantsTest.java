@@ -94,19 +94,19 @@ class SlowTenantsTest {
     }
 
     @Test
-    void nothingIsPrefetchedUntilAWhileAfterASlowHandler() {
+    void littleIsPrefetchedUntilAWhileAfterASlowHandler() {
         receive("slow", 1);
         Task<Message> slow = startHandlers().get(0);
         worker.pass(Duration.ofMillis(50));
         handleQuickly(5);
-        assertThat(requested()).isBetween(1, HANDLERS - 1);
+        assertThat(requested()).isBetween(1, 2 * HANDLERS - 1);
 
         worker.succeed(slow);
         handleQuickly(5);
-        assertThat(requested()).isBetween(1, HANDLERS);
+        assertThat(requested()).isBetween(1, 2 * HANDLERS);
 
         worker.pass(Duration.ofSeconds(1));
         handleQuickly(5);
-        assertThat(requested()).isGreaterThan(HANDLERS);
+        assertThat(requested()).isGreaterThan(2 * HANDLERS);
     }
 }
