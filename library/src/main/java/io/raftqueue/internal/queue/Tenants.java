@@ -88,6 +88,9 @@ final class Tenants {
     private long lastTurn;
     private long turnOfNone;
 
+    /** The tenant that gets {@link #lastTurn} with the next change of its messages, which saves storing its row twice. */
+    private long served = NONE;
+
     // The sums over all tenants but NONE.
     private long allMessages;
     private long allLeased;
@@ -191,15 +194,12 @@ final class Tenants {
         return buckets.isThrottled(tenant);
     }
 
-    /** Records that messages of this tenant are about to be leased or taken. */
+    /** Records that messages of this tenant are about to be leased or taken. The caller stores that change next. */
     void onServed(long tenant, int messages, long time) {
         buckets.consume(tenant, messages, time);
         if (tenant != NONE) {
             lastTurn += messages;
-            Counts counts = counts(tenant);
-            unschedule(counts);
-            counts.turn = lastTurn;
-            store(tenant, counts);
+            served = tenant;
         } else if (!live.isEmpty()) {
             lastTurn += messages;
             turnOfNone = lastTurn;
@@ -254,11 +254,19 @@ final class Tenants {
 
     /** Records a change of one message of this tenant. Either side is null if the tenant does not have the message then. */
     void update(long tenant, long id, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
-        move(tenant, id, waitingList(before), waitingList(after));
+        int from = waitingList(before);
+        int to = waitingList(after);
+        move(tenant, id, from, to);
         Counts counts = counts(tenant);
+        boolean keepsPriority = from == to && counts.rank >= 0 && tenant != served;
+        if (tenant == served) {
+            served = NONE;
+            unschedule(counts);
+            counts.turn = lastTurn;
+        }
         count(tenant, counts, before, -1);
         count(tenant, counts, after, 1);
-        store(tenant, counts);
+        store(tenant, counts, keepsPriority ? priorityAt(counts.rank) : priorityToServe(tenant));
     }
 
     /** Records that a ready message has become the head of its group, or is no longer that. */
@@ -296,8 +304,19 @@ final class Tenants {
         }
     }
 
-    /** Stores the counts, and gives the tenant its place in the order. */
+    /** Returns the highest priority of an available message; -1 if the tenant has none, or no token. */
+    private int priorityToServe(long tenant) {
+        Row head = lists.ceiling(key(tenant, 0));
+        long list = head == null ? BLOCKED : head.get(0) - key(tenant, 0);
+        return list >= BLOCKED || buckets.isThrottled(tenant) ? -1 : MessageBody.MAX_PRIORITY - (int) list;
+    }
+
     private void store(long tenant, Counts counts) {
+        store(tenant, counts, priorityToServe(tenant));
+    }
+
+    /** Stores the counts, and gives the tenant its place in the order. */
+    private void store(long tenant, Counts counts, int priority) {
         if (counts.messages == 0) {
             unschedule(counts);
             live.remove(tenant);
@@ -307,11 +326,7 @@ final class Tenants {
         if (counts.turn == 0) {
             counts.turn = ++lastTurn;
         }
-        Row head = lists.ceiling(key(tenant, 0));
-        long list = head == null ? BLOCKED : head.get(0) - key(tenant, 0);
-        long rank = list >= BLOCKED || buckets.isThrottled(tenant)
-                ? -1
-                : rank(MessageBody.MAX_PRIORITY - (int) list, counts.leased);
+        long rank = priority < 0 ? -1 : rank(priority, counts.leased);
         if (rank != counts.rank) {
             unschedule(counts);
             if (rank >= 0) {

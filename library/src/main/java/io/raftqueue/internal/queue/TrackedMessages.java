@@ -50,6 +50,7 @@ final class TrackedMessages {
 
     private final int[] counts = new int[STATE_COUNT];
     private int available;
+    private int availableWithoutTenant;
     private int prioritized;
     private int readyOfUnboundedSize;
 
@@ -223,15 +224,19 @@ final class TrackedMessages {
      * @param hasRange whether the queue has untracked messages too
      */
     Tenants.@Nullable Turn nextTurn(boolean hasRange) {
-        int priorityOfNone = Math.max(available == 0 ? -1 : live.highestPriorityWithoutTenant(), hasRange ? 0 : -1);
+        int priorityOfNone = Math.max(highestPriorityWithoutTenant(), hasRange ? 0 : -1);
         return nextTurn(priorityOfNone);
     }
 
     /** Like {@link #nextTurn(boolean)}, but passes over a range that starts at this id, and what must follow it. */
     Tenants.@Nullable Turn nextTurnBefore(long rangeId) {
-        int priority = live.highestPriorityWithoutTenant();
+        int priority = highestPriorityWithoutTenant();
         TrackedMessage first = priority == 0 ? live.first(MessageTable.availableWithoutTenantTag(0), 0) : null;
         return nextTurn(first != null && first.id > rangeId ? -1 : priority);
+    }
+
+    private int highestPriorityWithoutTenant() {
+        return availableWithoutTenant == 0 ? -1 : live.highestPriorityWithoutTenant();
     }
 
     private Tenants.@Nullable Turn nextTurn(int priorityOfNone) {
@@ -247,7 +252,9 @@ final class TrackedMessages {
         if (turn.tenant() != Tenants.NONE) {
             return live.find(useTenants().first(turn.tenant(), Tenants.availableList(turn.priority()), 0));
         }
-        return available == 0 ? null : live.first(MessageTable.availableWithoutTenantTag(turn.priority()), 0);
+        return availableWithoutTenant == 0
+                ? null
+                : live.first(MessageTable.availableWithoutTenantTag(turn.priority()), 0);
     }
 
     /** Returns how many more messages the limits of this tenant allow now. */
@@ -335,6 +342,7 @@ final class TrackedMessages {
         names = new NameIndex(live);
         Arrays.setAll(counts, state -> StoredState.of(state).isDead() ? counts[state] : 0);
         available = 0;
+        availableWithoutTenant = 0;
         prioritized = 0;
         readyOfUnboundedSize = 0;
         if (tenants != null) {
@@ -435,7 +443,9 @@ final class TrackedMessages {
             message.available = isHead;
             live.put(message, message); // nothing else has changed
             available += isHead ? 1 : -1;
-            if (message.tenant != Tenants.NONE) {
+            if (message.tenant == Tenants.NONE) {
+                availableWithoutTenant += isHead ? 1 : -1;
+            } else {
                 useTenants().onAvailabilityChanged(message);
             }
         }
@@ -444,6 +454,7 @@ final class TrackedMessages {
     private void count(TrackedMessage message, int sign) {
         counts[message.state.number()] += sign;
         available += message.available ? sign : 0;
+        availableWithoutTenant += message.available && message.tenant == Tenants.NONE ? sign : 0;
         prioritized += message.available && message.priority > 0 ? sign : 0;
         readyOfUnboundedSize += message.state == StoredState.READY && message.hasUnboundedSize() ? sign : 0;
     }
