@@ -64,6 +64,8 @@ class AccessTest {
             "browse  GET     /queues/{}/errors",
             "admin   POST    /queues/{}/dead-letters:requeue",
             "admin   POST    /queues/{}/dead-letters:delete",
+            "browse  GET     /queues/{}/tenants",
+            "admin   DELETE  /queues/{}/tenants/{}",
             "admin   POST    /queues/{}/redrives",
             "browse  GET     /queues/{}/redrives",
             "admin   POST    /queues/{}/redrives/{}/cancel",

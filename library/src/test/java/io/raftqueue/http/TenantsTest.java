@@ -116,6 +116,7 @@ class TenantsTest {
         queue.changeSettings(Map.of("tenantMaxLeased", "1"));
         queue.sendAll(List.of("a", "b"), payload -> of("t"));
         Delivery<String> first = queue.lease();
+        assertThat(queue.lease(Duration.ofMillis(200))).isNull(); // meanwhile the status catches up with those calls
         long before = node.status().commitIndex();
 
         assertThat(queue.lease(Duration.ofMillis(200))).isNull();
