@@ -684,10 +684,10 @@ class WebUiTest {
     void settingsAreChanged() {
         queue("mails").send("a");
         Page page = open("#/queues/mails/settings");
-        page.getByLabel("maxMessages").fill("many");
+        page.locator("[name=maxMessages]").fill("many");
         button(page, "Save").click();
         assertThat(page.locator(".settings [role=alert]")).containsText("maxMessages");
-        page.getByLabel("maxMessages").fill("1");
+        page.locator("[name=maxMessages]").fill("1");
         button(page, "Save").click();
         assertThat(page.locator("#toast")).hasText("Changed maxMessages.");
         assertThat(page.locator(".issues")).containsText("mails is full: sends are rejected");
