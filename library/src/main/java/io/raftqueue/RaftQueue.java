@@ -477,6 +477,50 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
+     * Makes this queue a topic, which forwards each later send to its subscribers instead of storing it. All matching
+     * subscribers store a send, or none. Creates both queues if needed, and replaces the subscriber's earlier subscription,
+     * so a retry is safe. Requires all members to run 0.5.0 or later.
+     *
+     * @throws IllegalArgumentException if this queue is no topic yet and messages were received from it (see
+     *     {@link #convertToTopic}), or it is a subscriber or a dead-letter queue; if the subscriber is a topic; or if there
+     *     would be more than 100 subscriptions
+     * @since 0.5.0
+     */
+    default void addSubscription(Subscription subscription) {
+        throw new UnsupportedOperationException("addSubscription");
+    }
+
+    /**
+     * Like {@link #addSubscription}, but adds 1 to 100 subscriptions in one step, also to a queue that is in use. Its
+     * consumers then receive only what it still holds. A client needs the role {@code admin} for it.
+     *
+     * @since 0.5.0
+     */
+    default void convertToTopic(Collection<Subscription> subscriptions) {
+        throw new UnsupportedOperationException("convertToTopic");
+    }
+
+    /**
+     * Stops forwarding to this subscriber, which keeps its messages. Without subscriptions, a topic stores its sends again.
+     * A retry is safe.
+     *
+     * @return whether there was such a subscription
+     * @since 0.5.0
+     */
+    default boolean removeSubscription(String queue) {
+        throw new UnsupportedOperationException("removeSubscription");
+    }
+
+    /**
+     * Returns the subscriptions, sorted by subscriber; empty if this queue is no topic. The read is linearizable.
+     *
+     * @since 0.5.0
+     */
+    default List<SubscriptionStatus> subscriptions() {
+        throw new UnsupportedOperationException("subscriptions");
+    }
+
+    /**
      * Returns a {@link BlockingQueue} view of this queue. {@link io.raftqueue.internal.node.QueueView} lists the
      * supported operations.
      */

@@ -13,7 +13,11 @@ public enum Operation {
     /** Changes settings. The leader will send to a dead-letter queue on the client's behalf. */
     CONFIGURE(ClientRole.ADMIN, ClientRole.SEND),
     /** Requeues, edits, releases or deletes messages, also those in the dead-letter queue, or deletes the queue. */
-    MANAGE(ClientRole.ADMIN, ClientRole.ADMIN);
+    MANAGE(ClientRole.ADMIN, ClientRole.ADMIN),
+    /** Adds, changes or removes the subscription of another queue, which then gets this one's messages. */
+    SUBSCRIBE(ClientRole.RECEIVE, ClientRole.SEND),
+    /** Like {@link #SUBSCRIBE}, but may take the messages away from the queue's consumers. */
+    CONVERT(ClientRole.ADMIN, ClientRole.SEND);
 
     /** The client of one interface. */
     public interface Caller {
@@ -43,6 +47,10 @@ public enum Operation {
         caller.require(role, queue);
         if (otherQueue != null && !otherQueue.isEmpty()) {
             caller.require(roleForOtherQueue, otherQueue);
+            if (this == SUBSCRIBE || this == CONVERT) {
+                caller.require(ClientRole.RECEIVE, queue);
+                caller.require(ClientRole.RECEIVE, otherQueue);
+            }
         }
     }
 }

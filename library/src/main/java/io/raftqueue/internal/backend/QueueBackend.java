@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.LargeBatches;
@@ -134,6 +135,12 @@ public interface QueueBackend extends AutoCloseable {
             ReplicatedQueueStats stats = queueStats(queue);
             return stats == null ? List.of() : stats.redrives();
         });
+    }
+
+    /** The subscriptions of a queue, sorted by subscriber. The read is linearizable. */
+    default CompletableFuture<List<SubscriberReport>> subscribers(String queue, long deadlineNanos) {
+        return readBarrier(queue, deadlineNanos)
+                .thenApply(upToDate -> SubscriberReport.of(queue, this::queueStats, subscriber -> false));
     }
 
     /** Up to {@code limit} tenants of a queue, the largest first. The read is linearizable. */

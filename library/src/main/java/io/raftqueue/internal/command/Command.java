@@ -34,6 +34,8 @@ public sealed interface Command
                 RedriveStep,
                 CancelRedrive,
                 PurgeTenant,
+                Subscribe,
+                Unsubscribe,
                 Rewrite,
                 ShortenDelays,
                 ExtendExpiry,

@@ -81,9 +81,13 @@ public final class CommandCodec {
         return level > LEVEL_1 && level < LEVEL_5;
     }
 
-    /** Says what a command of this level needs, to follow "a release that" in an error message. */
-    public static String capability(int level) {
-        return level >= LEVEL_9 ? "has tenants (0.5.0)" : "can do this";
+    /** Says what a command needs, to follow "a release that" in an error message. */
+    public static String capability(Command command) {
+        if (command.level() < LEVEL_9) {
+            return "can do this";
+        }
+        boolean topics = command.unwrap() instanceof Subscribe || command.unwrap() instanceof Unsubscribe;
+        return "has " + (topics ? "topics" : "tenants") + " (0.5.0)";
     }
 
     /** Returns the lowest level that a batch of these commands requires. */

@@ -64,7 +64,9 @@ public enum CommandTag {
             46,
             9,
             (queue, in, bodies) ->
-                    DeliveryCommand.Lease.readWithOrder(queue, in, bodies).asTrackedOnly());
+                    DeliveryCommand.Lease.readWithOrder(queue, in, bodies).asTrackedOnly()),
+    SUBSCRIBE(47, 9, Subscribe::read),
+    UNSUBSCRIBE(48, 9, Unsubscribe::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -59,6 +59,10 @@ public interface CommandVisitor<C> {
 
     Result visit(PurgeTenant command, C context);
 
+    Result visit(Subscribe command, C context);
+
+    Result visit(Unsubscribe command, C context);
+
     Result visit(Command.Configure command, C context);
 
     Result visit(Command.Purge command, C context);

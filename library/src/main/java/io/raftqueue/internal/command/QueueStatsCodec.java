@@ -102,7 +102,8 @@ public final class QueueStatsCodec {
                         false),
                 extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
                 QueueMetadata.NONE,
-                List.of());
+                List.of(),
+                TopicStats.NONE);
     }
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused messages rejected because the queue was full
  * @param metadata not sent to clients
  * @param redrives the newest first; sent to clients only on request
+ * @param topic likewise
  */
 public record ReplicatedQueueStats(
         String name,
@@ -49,7 +50,8 @@ public record ReplicatedQueueStats(
         Deliveries deliveries,
         Settings settings,
         QueueMetadata metadata,
-        List<RedriveProgress> redrives) {
+        List<RedriveProgress> redrives,
+        TopicStats topic) {
     /**
      * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
      */
@@ -301,6 +303,11 @@ public record ReplicatedQueueStats(
     /** Returns how many more messages fit, ignoring the byte limit; {@link Long#MAX_VALUE} if unlimited. */
     public long remainingCapacity() {
         return maxMessages() == 0 ? Long.MAX_VALUE : Math.max(0, maxMessages() - liveMessages());
+    }
+
+    /** Whether the queue forwards its sends instead of storing them. Always false on a client. */
+    public boolean isTopic() {
+        return !topic.subscribers().isEmpty();
     }
 
     /** Whether the queue has reached its message limit or its byte limit. */

@@ -244,6 +244,13 @@ public sealed interface Result {
         }
     }
 
+    /** The subscriptions of one topic, sorted by subscriber. */
+    record Subscribers(List<SubscriberReport> subscribers) implements Result {
+        public Subscribers {
+            subscribers = List.copyOf(subscribers);
+        }
+    }
+
     /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {
@@ -265,8 +272,28 @@ public sealed interface Result {
      *
      * @param at the zero-based position of the offending message, or -1 if no particular one of several is at fault
      * @param tenant the tenant that is full, if the queue is not; otherwise null. Only a sender of level 9 can read it
+     * @param queue the subscriber or other queue that is at fault, if the refusal involves a topic; otherwise null. See
+     *     {@link TopicRefusals}. Only a caller of level 9 can read it
      */
-    record Refused(Refusal reason, int at, @Nullable String tenant) implements Result {
+    record Refused(
+            Refusal reason,
+            int at,
+            @Nullable String tenant,
+            @Nullable String queue) implements Result {
+        public Refused(Refusal reason, int at, @Nullable String tenant) {
+            this(reason, at, tenant, null);
+        }
+
+        /** Whether it names a tenant or a queue. */
+        public boolean namesCause() {
+            return tenant != null || queue != null;
+        }
+
+        /** Returns a refusal that names a queue, and no message. */
+        public static Refused by(String queue, Refusal reason) {
+            return new Refused(reason, -1, null, queue);
+        }
+
         public Refused(Refusal reason, int at) {
             this(reason, at, null);
         }
@@ -309,7 +336,18 @@ public sealed interface Result {
         DEAD_LETTER_KIND(17),
         DEAD_LETTER_CYCLE(18),
         /** A redrive has to wait for the end of another. Used from level 8 on. */
-        TOO_MANY_REDRIVES(19);
+        TOO_MANY_REDRIVES(19),
+        /** A topic cannot get messages from another queue. This and the following name a queue, and are used from level 9 on. */
+        IS_TOPIC(20),
+        /** A subscriber of the named topic cannot become a topic. */
+        IS_SUBSCRIBER(21),
+        /** The dead-letter queue or redrive target of the named queue cannot become a topic. */
+        GETS_DEAD_LETTERS(22),
+        /** A queue from which messages were received becomes a topic only with {@link Subscribe#converts}. */
+        IN_USE(23),
+        TOO_MANY_SUBSCRIBERS(24),
+        /** See {@link Subscriber#MAX_COPIES}. */
+        TOO_MANY_COPIES(25);
 
         /** The number used in the wire format. */
         private final int number;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.command;
 
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TenantName;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.RecordTable;
@@ -111,7 +112,12 @@ public final class ResultCodec {
                     in -> new Result.Refused(
                             Result.Refusal.read(in),
                             in.getSmallNumber("position of a message"),
-                            in.getString(TenantName.MAX_BYTES, "name of a tenant")));
+                            in.getString(TenantName.MAX_BYTES, "name of a tenant")))
+            .add(
+                    Result.Subscribers.class,
+                    (result, out) -> SubscriberReport.writeAll(result.subscribers(), out),
+                    in -> new Result.Subscribers(SubscriberReport.readAll(in)))
+            .add(Result.Refused.class, ResultCodec::writeRefusedByQueue, ResultCodec::readRefusedByQueue);
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
@@ -129,6 +135,9 @@ public final class ResultCodec {
 
     /** The tag of a {@link Result.Refused} that names a tenant. */
     private static final int REFUSED_TENANT = 23;
+
+    /** The tag of a {@link Result.Refused} that names a queue. */
+    private static final int REFUSED_BY_QUEUE = 25;
 
     private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
@@ -181,7 +190,9 @@ public final class ResultCodec {
     }
 
     private static int tag(Result result) {
-        if (result instanceof Result.Refused refused && refused.at() >= 0) {
+        if (result instanceof Result.Refused refused && refused.queue() != null) {
+            return REFUSED_BY_QUEUE;
+        } else if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return refused.tenant() == null ? REFUSED_MESSAGE : REFUSED_TENANT;
         } else if (result instanceof Result.Leased leased
                 && (leased.expirations() != Result.Leased.NOT_REPORTED || leased.runEnd() > 0)) {
@@ -209,6 +220,21 @@ public final class ResultCodec {
             throw in.malformed("a result of tag " + tag(result) + " encoded with tag " + tag);
         }
         return result;
+    }
+
+    private static void writeRefusedByQueue(Result.Refused refused, WireWriter out) {
+        out.putByte(refused.reason().number())
+                .putVarint(refused.at() + 1L)
+                .putString(Objects.requireNonNullElse(refused.tenant(), ""))
+                .putString(Objects.requireNonNull(refused.queue()));
+    }
+
+    private static Result.Refused readRefusedByQueue(WireReader in) {
+        Result.Refusal reason = Result.Refusal.read(in);
+        int at = in.getSmallNumber("number of a message") - 1;
+        String tenant = in.getString(TenantName.MAX_BYTES, "name of a tenant");
+        return new Result.Refused(
+                reason, at, tenant.isEmpty() ? null : tenant, in.getString(Name.MAX_LENGTH, "queue name"));
     }
 
     private static void writeLeased(Result.Leased leased, WireWriter out) {

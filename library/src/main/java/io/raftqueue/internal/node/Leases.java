@@ -421,10 +421,11 @@ final class Leases<T> implements WorkSource<T> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
-                        if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
+                        if (refused.reason() == Result.Refusal.TOO_LARGE || refused.namesCause()) {
+                            throw node.refusals.of(
+                                    all.get(Math.max(0, refused.at())).queue(), refused);
+                        } else if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
                             throw node.refusals.of(queue.name(), refused);
-                        } else if (refused.reason() == Result.Refusal.TOO_LARGE || refused.tenant() != null) {
-                            throw node.refusals.of(all.get(refused.at()).queue(), refused);
                         }
                         throw refused.reason() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()

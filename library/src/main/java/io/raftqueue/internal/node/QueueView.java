@@ -165,6 +165,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
         ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
         return hasLeader()
                 && (stats == null
+                        || stats.isTopic()
                         || (stats.remainingCapacity() > 0
                                 && (stats.maxBytes() == 0 || bytes <= stats.maxBytes() - stats.bytes())));
     }
@@ -202,7 +203,9 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     @Override
     public int remainingCapacity() {
         ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
-        return stats == null ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, stats.remainingCapacity());
+        return stats == null || stats.isTopic()
+                ? Integer.MAX_VALUE
+                : (int) Math.min(Integer.MAX_VALUE, stats.remainingCapacity());
     }
 
     @Override

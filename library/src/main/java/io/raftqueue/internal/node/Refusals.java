@@ -10,6 +10,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.TopicRefusals;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.text.TimeText;
 
@@ -41,6 +42,9 @@ final class Refusals {
     RaftQueueException of(String queue, Result result) {
         if (!(result instanceof Result.Refused refused)) {
             throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
+        }
+        if (refused.queue() != null) {
+            return ofTopic(queue, refused.queue(), refused);
         }
         int number = refused.at() + 1;
         return switch (refused.reason()) {
@@ -77,9 +81,28 @@ final class Refusals {
                     TOO_MANY_LABELS,
                     NO_DEAD_LETTER_QUEUE,
                     DEAD_LETTER_KIND,
-                    DEAD_LETTER_CYCLE ->
+                    DEAD_LETTER_CYCLE,
+                    IS_TOPIC,
+                    IS_SUBSCRIBER,
+                    GETS_DEAD_LETTERS,
+                    IN_USE,
+                    TOO_MANY_SUBSCRIBERS,
+                    TOO_MANY_COPIES ->
                 throw new IllegalStateException(
                         "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
+        };
+    }
+
+    private RaftQueueException ofTopic(String topic, String other, Result.Refused refused) {
+        String text = TopicRefusals.describe(topic, refused);
+        return switch (refused.reason()) {
+            case QUEUE_FULL -> {
+                listeners.queueFull(other);
+                yield QueueFullException.ofSubscriber(other, refused.tenant(), text);
+            }
+            case TOO_LARGE, TOO_MANY_COPIES -> new MessageTooLargeException(text);
+            case EXPIRES_FIRST -> throw new ExpiresBeforeDeliveryException(text);
+            default -> throw new IllegalArgumentException(text);
         };
     }
 

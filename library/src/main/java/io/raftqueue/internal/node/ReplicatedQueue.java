@@ -18,6 +18,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
@@ -659,6 +661,26 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public long purgeTenant(String tenant) {
         return QueueTenants.purge(this, tenant);
+    }
+
+    @Override
+    public void addSubscription(Subscription subscription) {
+        QueueSubscriptions.add(this, List.of(subscription), false);
+    }
+
+    @Override
+    public void convertToTopic(Collection<Subscription> subscriptions) {
+        QueueSubscriptions.add(this, subscriptions, true);
+    }
+
+    @Override
+    public boolean removeSubscription(String queue) {
+        return QueueSubscriptions.remove(this, queue);
+    }
+
+    @Override
+    public List<SubscriptionStatus> subscriptions() {
+        return QueueSubscriptions.list(this);
     }
 
     @Override

@@ -8,7 +8,10 @@ import io.raftqueue.internal.command.Result.SendOutcome;
 import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.queue.Publication.Route;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The messages of one command, to any number of queues: all are stored or none. Each message sees the keys and names of
  * those before it. {@link #check} must pass before {@link #store} is called.
+ *
+ * <p>A message for a topic gets its id and its idempotency key there, and is stored in the matching subscribers.
  */
 final class AtomicSend {
     /** How idempotency keys are treated. */
@@ -48,6 +53,15 @@ final class AtomicSend {
         /** The net growth of each tenant, if they have a limit. */
         final Map<String, Long> tenants = new TreeMap<>();
 
+        /** Null unless the queue is a topic. */
+        final @Nullable Publication publication;
+
+        /** The positions of the messages that it is to store, sent to it or forwarded. */
+        final BitSet positions = new BitSet();
+
+        /** Those of the subscriptions by which it gets messages. */
+        final List<Route> routes = new ArrayList<>(0);
+
         int stored;
 
         /** The net growth of the queue. */
@@ -59,6 +73,7 @@ final class AtomicSend {
             this.queue = queue;
             this.settings = queue == null ? Settings.INITIAL : queue.settings();
             this.firstPosition = firstPosition;
+            this.publication = queue == null || queue.topic == null ? null : new Publication(queue.topic);
         }
 
         boolean limitsTenants() {
@@ -93,6 +108,9 @@ final class AtomicSend {
 
     private long ackedId;
 
+    /** See {@link Subscriber#MAX_COPIES}. */
+    private int copies;
+
     /**
      * @param queueAt returns the queue of the message at a position
      */
@@ -118,9 +136,12 @@ final class AtomicSend {
     Result.@Nullable Refused check() {
         Result.Refused invalid = null;
         for (int i = 0; i < sendings.size(); i++) {
-            int position = i;
             OutgoingMessage item = sendings.get(i);
-            Target target = targets.computeIfAbsent(queueAt.apply(i), name -> new Target(queues.find(name), position));
+            Target target = target(queueAt.apply(i), i);
+            copies += target.publication == null ? 0 : target.publication.routes.size();
+            if (copies > Subscriber.MAX_COPIES) {
+                return Result.Refused.by(queueAt.apply(i), Refusal.TOO_MANY_COPIES);
+            }
             MessageBody message = item.message();
             KeyTable.Key previous = findPreviousSend(target, message);
             boolean keyed = keys != Keys.IGNORED
@@ -134,12 +155,62 @@ final class AtomicSend {
                 return new Result.Refused(Refusal.KEY_REUSED, i);
             }
             if (fingerprint == null) {
-                count(target, item);
-                Refusal refusal = invalid == null ? validate(target.settings, item) : null;
-                invalid = refusal == null ? invalid : new Result.Refused(refusal, i);
+                Result.Refused refused = target.publication == null
+                        ? plan(target, item, i)
+                        : publish(target, target.publication, item, i);
+                invalid = invalid == null ? refused : invalid;
             }
         }
-        return invalid != null ? invalid : checkCapacity();
+        Result.Refused refused = invalid != null ? invalid : checkCapacity();
+        if (refused != null && refused.queue() != null) {
+            boolean full = refused.reason() == Refusal.QUEUE_FULL && refused.tenant() == null;
+            target(refused.queue(), 0).routes.stream()
+                    .filter(route -> !route.isDropped())
+                    .forEach(route -> route.onRefused(full));
+        }
+        return refused;
+    }
+
+    private Target target(String name, int position) {
+        return targets.computeIfAbsent(name, key -> new Target(queues.find(name), position));
+    }
+
+    /** Adds a message to those that the target is to store, and returns why it cannot, or null. */
+    private Result.@Nullable Refused plan(Target target, OutgoingMessage item, int position) {
+        target.positions.set(position);
+        count(target, item);
+        Refusal refusal = validate(target.settings, item);
+        return refusal == null ? null : refused(refusal, target, position, null);
+    }
+
+    /** Like {@link #plan}, for each subscriber that matches. Of the topic's own limits, only that on the size applies. */
+    private Result.@Nullable Refused publish(
+            Target topic, Publication publication, OutgoingMessage item, int position) {
+        queues.touched.add(Objects.requireNonNull(topic.queue));
+        publication.add(position, item.message());
+        Result.Refused first =
+                topic.settings.isTooLarge(item.message()) ? new Result.Refused(Refusal.TOO_LARGE, position) : null;
+        for (Route route : publication.routes) {
+            if (route.positions.get(position)) {
+                Target subscriber = target(route.queue(), position);
+                if (!subscriber.routes.contains(route)) {
+                    subscriber.routes.add(route);
+                }
+                Result.Refused refused = plan(subscriber, item, position);
+                first = first == null ? refused : first;
+            }
+        }
+        return first;
+    }
+
+    /** Names the target if the message was sent to a topic, because the sender does not know the subscribers. */
+    private Result.Refused refused(Refusal reason, Target target, int position, @Nullable String tenant) {
+        boolean forwarded = target.routes.stream().anyMatch(route -> route.positions.get(position));
+        return new Result.Refused(
+                reason,
+                position,
+                tenant,
+                forwarded ? Objects.requireNonNull(target.queue).name() : null);
     }
 
     private void count(Target target, OutgoingMessage item) {
@@ -220,6 +291,10 @@ final class AtomicSend {
         for (Target target : targets.values()) {
             QueueData queue = target.queue;
             Result.Refused full = queue == null || target.stored == 0 ? null : checkCapacity(queue, target);
+            if (queue != null && full != null && target.routes.stream().anyMatch(Route::mayDrop)) {
+                drop(queue, target);
+                full = target.stored == 0 ? null : checkCapacity(queue, target);
+            }
             if (queue != null && full != null) {
                 queues.touched.add(queue);
                 queue.countRefused(target.stored);
@@ -229,17 +304,38 @@ final class AtomicSend {
         return queues.hasCapacityFor(newQueues) ? null : new Result.Refused(Refusal.TOO_MANY_QUEUES);
     }
 
+    /** Takes back the messages that a full subscriber may miss, and counts the others again. */
+    private void drop(QueueData queue, Target target) {
+        for (Route route : target.routes) {
+            if (route.mayDrop()) {
+                route.drop();
+                target.positions.andNot(route.positions);
+            }
+        }
+        target.newNames.clear();
+        target.tenants.clear();
+        target.stored = 0;
+        target.messages = 0;
+        target.bytes = 0;
+        if (queue.uid() == ackedQueue) {
+            target.add(new Counted(queue, Objects.requireNonNull(queue.tracked.find(ackedId))), -1);
+        }
+        target.positions.stream().forEach(position -> count(target, sendings.get(position)));
+    }
+
     private Result.@Nullable Refused checkCapacity(QueueData queue, Target target) {
         if (!queue.hasCapacityFor(target.messages, target.bytes)) {
-            return new Result.Refused(Refusal.QUEUE_FULL, target.firstPosition);
+            int position = target.routes.isEmpty() ? target.firstPosition : target.positions.nextSetBit(0);
+            return refused(Refusal.QUEUE_FULL, target, position, null);
         }
         for (int i = 0; target.limitsTenants() && i < sendings.size(); i++) {
-            OutgoingMessage item = sendings.get(i);
-            String tenant = TenantRules.nameOf(item.message(), queues.rules());
-            if (queueAt.apply(i).equals(queue.name())
-                    && !TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L))) {
-                return new Result.Refused(
-                        Refusal.QUEUE_FULL, i, item.scheduling().hasTenant() ? tenant : null);
+            if (target.positions.get(i) || queueAt.apply(i).equals(queue.name())) {
+                OutgoingMessage item = sendings.get(i);
+                String tenant = TenantRules.nameOf(item.message(), queues.rules());
+                if (!TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L))) {
+                    return refused(
+                            Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : null);
+                }
             }
         }
         return null;
@@ -263,12 +359,17 @@ final class AtomicSend {
         List<SendOutcome> outcomes = new ArrayList<>(sendings.size());
         for (int i = 0; i < sendings.size(); i++) {
             String name = queueAt.apply(i);
-            outcomes.add(store(name, Objects.requireNonNull(targets.get(name)), sendings.get(i), batch.slot + i));
+            outcomes.add(store(name, Objects.requireNonNull(targets.get(name)), sendings.get(i), i));
+        }
+        for (Target target : targets.values()) {
+            if (target.publication != null) {
+                target.publication.onStored();
+            }
         }
         return outcomes;
     }
 
-    private SendOutcome store(String name, Target target, OutgoingMessage item, int slot) {
+    private SendOutcome store(String name, Target target, OutgoingMessage item, int position) {
         MessageBody message = item.message();
         KeyTable.Key previous = findPreviousSend(target, message);
         if (previous != null) {
@@ -278,19 +379,41 @@ final class AtomicSend {
             target.queue = queues.create(name, message.sentAtMillis(), batch.node);
         }
         QueueData queue = Objects.requireNonNull(target.queue, "the limit on queues was checked");
-        queues.touched.add(queue);
-        SendOutcome outcome = item.scheduling().isNamed()
-                ? takeName(queue, item)
-                : new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, 0);
-        if (outcome.kind() != SendOutcome.Kind.KEPT) {
-            batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
-            queue.add(item, batch.time, queues.rules());
-        }
+        SendOutcome outcome = target.publication == null
+                ? append(queue, item, position, false)
+                : forward(queue, target.publication, item, position);
         String key = message.key();
         Long content = key == null ? null : target.newKeys.get(key);
         if (key != null && content != null) {
             batch.sends.addKey(queue, key, content, outcome.id(), batch.time);
         }
+        return outcome;
+    }
+
+    private SendOutcome forward(QueueData topic, Publication publication, OutgoingMessage item, int position) {
+        for (Route route : publication.routes) {
+            if (route.delivers(position)) {
+                append(Objects.requireNonNull(queues.find(route.queue())), item, position, true);
+            }
+        }
+        long id = topic.nextId();
+        topic.skipIds(1);
+        return new SendOutcome(id, SendOutcome.Kind.STORED, 0, 0);
+    }
+
+    private SendOutcome append(QueueData queue, OutgoingMessage item, int position, boolean isCopy) {
+        queues.touched.add(queue);
+        SendOutcome outcome = item.scheduling().isNamed()
+                ? takeName(queue, item)
+                : new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, 0);
+        if (outcome.kind() == SendOutcome.Kind.KEPT) {
+            return outcome;
+        } else if (isCopy) {
+            batch.runs.copied(queue.uid(), queue.nextBody(), batch.slot + position);
+        } else {
+            batch.runs.stored(queue.uid(), queue.nextBody(), 1, batch.slot + position);
+        }
+        queue.add(item, batch.time, queues.rules());
         return outcome;
     }
 

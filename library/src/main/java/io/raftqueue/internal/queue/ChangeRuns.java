@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import java.util.TreeMap;
+
 /** Coalesces adjacent changes within a batch: 64 consecutive sends are reported as one change. */
 final class ChangeRuns {
     /** Sentinel slot for a run of removed bodies. */
@@ -14,6 +16,16 @@ final class ChangeRuns {
     private int firstSlot;
     private long count;
 
+    /** A run of bodies that a topic forwarded. */
+    private static final class Copies {
+        long firstBody;
+        int firstSlot;
+        int count;
+    }
+
+    /** The pending run of each subscriber, whose copies alternate with those of the others. */
+    private final TreeMap<Long, Copies> copies = new TreeMap<>();
+
     ChangeRuns(Changes changes, long index) {
         this.changes = changes;
         this.index = index;
@@ -24,14 +36,32 @@ final class ChangeRuns {
         add(uid, body, bodies, slot, firstSlot != REMOVED && slot == firstSlot + count);
     }
 
+    /** Like {@link #stored}, for one body whose slot other queues store too. */
+    void copied(long uid, long body, int slot) {
+        if (uid == bodyQueue) {
+            flushRun();
+        }
+        Copies run = copies.computeIfAbsent(uid, key -> new Copies());
+        if (body != run.firstBody + run.count || slot != run.firstSlot + run.count) {
+            flush(uid, run);
+            run.firstBody = body;
+            run.firstSlot = slot;
+        }
+        run.count++;
+    }
+
     /** Records that consecutive bodies were released. */
     void removed(long uid, long body, long bodies) {
         add(uid, body, bodies, REMOVED, firstSlot == REMOVED);
     }
 
     private void add(long uid, long body, long bodies, int slot, boolean canExtend) {
+        Copies earlier = copies.isEmpty() ? null : copies.remove(uid);
+        if (earlier != null) {
+            flush(uid, earlier);
+        }
         if (!canExtend || uid != bodyQueue || body != firstBody + count) {
-            flush();
+            flushRun();
             bodyQueue = uid;
             firstBody = body;
             firstSlot = slot;
@@ -54,6 +84,19 @@ final class ChangeRuns {
     }
 
     void flush() {
+        flushRun();
+        copies.forEach(this::flush);
+        copies.clear();
+    }
+
+    private void flush(long uid, Copies run) {
+        if (run.count > 0) {
+            changes.stored(uid, run.firstBody, run.count, index, run.firstSlot);
+        }
+        run.count = 0;
+    }
+
+    private void flushRun() {
         if (count > 0 && firstSlot == REMOVED) {
             changes.removed(bodyQueue, firstBody, count);
         } else if (count > 0) {

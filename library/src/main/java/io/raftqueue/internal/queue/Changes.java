@@ -3,7 +3,7 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 
 /**
- * Receives the changes made by a batch, in order, on the thread that applies it. Used to update the body index and the
+ * Receives the changes made by a batch, in order for each body queue, on the thread that applies it. Used to update the body index and the
  * stats, and to wake waiting callers. Adjacent changes of the same kind are coalesced into one call.
  */
 public interface Changes {
@@ -14,7 +14,7 @@ public interface Changes {
      * Called when bodies are stored: {@code firstBody … firstBody+count-1} of the body queue are the slots
      * {@code firstSlot … firstSlot+count-1} of the batch in the Raft entry at {@code index}. For sent messages, the
      * body queue is the queue's uid and the bodies have the messages' ids. Secondary bodies (returned messages, error
-     * texts and rewritten bodies) have a separate body queue.
+     * texts and rewritten bodies) have a separate body queue. The subscribers of a topic share their slots.
      */
     default void stored(long bodyQueue, long firstBody, int count, long index, int firstSlot) {}
 

@@ -16,6 +16,8 @@ import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Unsubscribe;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -245,6 +247,17 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     public Result visit(PurgeTenant command, BatchContext batch) {
         QueueData queue = touch(command, batch);
         return queue == null ? noSuchQueue() : TenantRules.purge(command, queue, batch);
+    }
+
+    @Override
+    public Result visit(Subscribe command, BatchContext batch) {
+        return TopicRules.subscribe(command, touch(command, batch), batch);
+    }
+
+    @Override
+    public Result visit(Unsubscribe command, BatchContext batch) {
+        QueueData queue = touch(command, batch);
+        return new Result.Deleted(queue != null && TopicRules.unsubscribe(queue, command.subscriber()));
     }
 
     @Override

@@ -34,6 +34,11 @@ final class ConfigureRules {
         if (refusal != null || labels.size() > QueueMetadata.MAX_LABELS) {
             return new Result.Refused(refusal != null ? refusal : Refusal.TOO_MANY_LABELS);
         }
+        String target = options == null ? null : options.target();
+        Result.Refused topic = target == null ? null : TopicRules.checkTarget(batch.queues.find(target));
+        if (topic != null) {
+            return topic;
+        }
         long epochMillis = options == null ? 0 : options.epochMillis();
         QueueData queue = existing != null ? existing : batch.queues.create(command.queue(), epochMillis, batch.node);
         if (queue == null) {

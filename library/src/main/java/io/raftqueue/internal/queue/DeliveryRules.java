@@ -318,6 +318,7 @@ final class DeliveryRules {
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {
+        queue.leasedOnce = rules.has(Rule.RECORDS_FIRST_LEASE);
         if (message.runEnd > message.id) {
             fenceExpiredAfter(queue, message);
         }

@@ -24,7 +24,7 @@ final class MessageIdRange {
     private IdRuns holes = new IdRuns();
 
     /**
-     * Ids that were never assigned to a message: see {@link #skip}. Those within the range are holes too, but have no
+     * Ids that this queue never had a message for: those that a restore skipped or a topic issued. Those within the range are holes too, but have no
      * position in the backlog. There are few runs, and they are kept forever.
      */
     final IdRuns skipped = new IdRuns();

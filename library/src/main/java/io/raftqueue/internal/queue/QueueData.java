@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.TopicStats;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -59,6 +60,13 @@ final class QueueData {
     /** Null unless the queue has a rate limit. */
     @Nullable
     TokenBucket rateLimit;
+
+    /** Null unless the queue has subscriptions. */
+    @Nullable
+    Topic topic;
+
+    /** Not recorded before level 9. */
+    boolean leasedOnce;
 
     /** What {@link Queues} has last indexed: {@link #nextDue} and {@link #heapBytes}. */
     long indexedDue = Long.MAX_VALUE;
@@ -540,6 +548,7 @@ final class QueueData {
                 + bodies.heapBytes()
                 + returnable.heapBytes()
                 + labelBytes
+                + (topic == null ? 0 : topic.heapBytes())
                 + redrives.heapBytes();
         for (PurgedMessages purge : purges) {
             bytes += purge.heapBytes();
@@ -591,7 +600,18 @@ final class QueueData {
                         tenantCount > 0 && (head != null || nextTurn(true) != null)),
                 settings,
                 metadata,
-                redrives.progress());
+                redrives.progress(),
+                topicStats());
+    }
+
+    TopicStats topicStats() {
+        return topic == null ? TopicStats.NONE : topic.stats();
+    }
+
+    /** Whether a consumer has ever received a message. The counters tell for the leases before level 9. */
+    boolean hasDelivered() {
+        long settled = counters.taken + counters.putBack + counters.acked + counters.redelivered + counters.failed;
+        return leasedOnce || settled > 0 || tracked.count(StoredState.LEASED) > 0;
     }
 
     /** Returns the send time of the first ready message, even if its group blocks it; 0 if none is ready. */

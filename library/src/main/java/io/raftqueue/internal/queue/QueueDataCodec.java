@@ -45,6 +45,7 @@ final class QueueDataCodec {
             queue.redrives.write(image.out(), level);
         }
         if (level >= CommandCodec.LEVEL_9) {
+            TopicRules.write(queue, image.out());
             TenantRules.write(queue, image);
         }
     }
@@ -103,6 +104,7 @@ final class QueueDataCodec {
         }
         queue.settings = settings;
         if (level >= CommandCodec.LEVEL_9) {
+            TopicRules.read(queue, in);
             TenantRules.read(queue, in);
         }
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {

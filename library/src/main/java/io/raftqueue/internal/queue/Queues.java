@@ -421,6 +421,7 @@ final class Queues {
             queues.reindex(queue);
             previous = name;
         }
+        TopicRules.verify(queues, in);
         queues.onCountChanged();
         if (interim != null) {
             interim.finish();
@@ -470,6 +471,7 @@ final class Queues {
         sends.keys.drop(queue);
         settled.drop(queue.uid());
         recentTakes.drop(queue.uid());
+        TopicRules.onDeleted(queue.name(), this);
         queue.drop(runs);
     }
 

@@ -17,6 +17,8 @@ final class RedriveRules {
     static Result redrive(Redrive command, QueueData queue, BatchContext batch) {
         QueueData to = batch.queues.find(command.target());
         Result.Refused refused = checkTarget(queue, to);
+        boolean toOrigin = to != null && queue.name().equals(to.settings().deadLetterQueue());
+        refused = refused != null || toOrigin ? refused : TopicRules.checkTarget(to);
         if (refused != null) {
             return refused;
         }
@@ -42,7 +44,9 @@ final class RedriveRules {
 
     static Result start(StartRedrive command, QueueData queue, BatchContext batch) {
         for (String target : command.targets()) {
-            Result.Refused refused = checkTarget(queue, batch.queues.find(target));
+            QueueData to = batch.queues.find(target);
+            Result.Refused refused = checkTarget(queue, to);
+            refused = refused != null || command.toOrigin() ? refused : TopicRules.checkTarget(to);
             if (refused != null) {
                 return refused;
             }

@@ -83,6 +83,12 @@ final class RedriveTasks {
                 .toList();
     }
 
+    /** Whether a running task moves messages to this queue, although they did not die there. */
+    boolean leadsTo(String queue) {
+        return running().stream()
+                .anyMatch(task -> !task.plan.toOrigin() && task.plan.targets().contains(queue));
+    }
+
     long heapBytes() {
         long bytes = (long) PROGRESS_BYTES * newestFirst.size();
         for (RedriveTask task : running) {

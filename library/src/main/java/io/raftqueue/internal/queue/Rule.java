@@ -84,7 +84,10 @@ enum Rule {
     /** A reserved header assigns a message to one of the queue's {@link Tenants}. */
     TENANTS(CommandCodec.LEVEL_9),
     /** A release may have a delay. */
-    DELAYS_RELEASES(CommandCodec.LEVEL_9);
+    DELAYS_RELEASES(CommandCodec.LEVEL_9),
+
+    /** A queue records whether it has ever leased a message. */
+    RECORDS_FIRST_LEASE(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

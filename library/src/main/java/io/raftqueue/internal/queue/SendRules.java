@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.SendingCommand.SendMode;
 import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.queue.AtomicSend.Keys;
+import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +36,9 @@ final class SendRules {
 
     /** Sends messages without options atomically. */
     Result sendAll(QueueData queue, List<MessageBody> messages, BatchContext batch) {
+        if (queue.topic != null) {
+            return publishAll(queue, messages, batch);
+        }
         long bytes = 0;
         Map<String, Long> tenants = queue.setting(Setting.TENANT_MAX_MESSAGES) > 0 ? new TreeMap<>() : null;
         boolean tenantFull = false;
@@ -57,6 +61,27 @@ final class SendRules {
         batch.runs.stored(queue.uid(), queue.nextBody(), messages.size(), batch.slot);
         messages.forEach(message -> queue.add(new OutgoingMessage(message, -1, -1), batch.time, queues.rules()));
         return new Result.Sent(firstId, messages.size());
+    }
+
+    private static Result publishAll(QueueData topic, List<MessageBody> messages, BatchContext batch) {
+        // A view, because a large batch is decoded one message at a time.
+        var sendings = new AbstractList<OutgoingMessage>() {
+            @Override
+            public OutgoingMessage get(int index) {
+                return new OutgoingMessage(messages.get(index), -1, -1);
+            }
+
+            @Override
+            public int size() {
+                return messages.size();
+            }
+        };
+        var send = new AtomicSend(batch, Keys.IGNORED, sendings, position -> topic.name());
+        Result.Refused refused = send.check();
+        if (refused != null) {
+            return refused.queue() != null || messages.size() > 1 ? refused : new Result.Refused(refused.reason());
+        }
+        return new Result.Sent(send.store().get(0).id(), messages.size());
     }
 
     /** Atomically sends the messages that are not duplicates. */
@@ -103,7 +128,7 @@ final class SendRules {
             boolean positioned = queues.rules().has(Rule.REPORTS_REFUSED_POSITION)
                     && command.bodies() > 1
                     && refused.reason() != Refusal.QUEUE_FULL;
-            return positioned || refused.tenant() != null ? refused : new Result.Refused(refused.reason());
+            return positioned || refused.namesCause() ? refused : new Result.Refused(refused.reason());
         }
         List<SendOutcome> outcomes = send.store();
         if (mode == null) {
@@ -136,8 +161,20 @@ final class SendRules {
                 position -> sends.get(position).queue());
     }
 
-    /** Removes the waiting message with this name. */
+    /** Removes the waiting message with this name, also from the subscribers. The ids are the first ones found. */
     Result cancel(QueueData queue, String name, BatchContext batch) {
+        Result.Cancelled first = cancelIn(queue, name, batch);
+        for (QueueData subscriber : TopicRules.subscribers(queue, queues)) {
+            queues.touched.add(subscriber);
+            Result.Cancelled copy = cancelIn(subscriber, name, batch);
+            first = new Result.Cancelled(
+                    first.id() == 0 ? copy.id() : first.id(),
+                    first.leasedId() == 0 ? copy.leasedId() : first.leasedId());
+        }
+        return first;
+    }
+
+    private static Result.Cancelled cancelIn(QueueData queue, String name, BatchContext batch) {
         UUID hash = queue.tracked.names().hash(name);
         TrackedMessage waiting = queue.tracked.names().waiting(hash);
         TrackedMessage leased = queue.tracked.names().leased(hash);
@@ -181,7 +218,7 @@ final class SendRules {
         AtomicSend send = atomicSend(command.sends(), Keys.IGNORED, batch);
         Result.Refused refused = send.checkWithAck(queue, acked);
         if (refused != null) {
-            boolean positioned = refused.reason() == Refusal.TOO_LARGE || refused.tenant() != null;
+            boolean positioned = refused.reason() == Refusal.TOO_LARGE || refused.namesCause();
             return positioned ? refused : new Result.Refused(refused.reason());
         }
         List<Long> ids = ids(send.store());

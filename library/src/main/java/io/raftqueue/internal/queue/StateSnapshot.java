@@ -58,6 +58,7 @@ import java.util.function.IntFunction;
  *              with a rate limit: varint credit and time of its {@link TokenBucket}
  *              (8) varint number of unfinished purges, oldest first, each: see {@link PurgedMessages#write}
  *              (8) varint entry of the last requeue; the redrives: see {@link RedriveTasks#write}
+ *              (9) flag: a message was leased; the subscriptions: see {@link io.raftqueue.internal.command.TopicStats#write}
  *              (9) flag; if it is set: {@link Tenants#write}
  * </pre>
  */

@@ -22,6 +22,7 @@
  *     {@code RedriveTask}, whose steps the leader prepares from a {@code RedrivePage}.
  * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, a retry id in
  *     {@code RecentSends}, or an ack); {@code AtomicSend}: checks and stores the messages of one command.
+ * <li>{@code TopicRules}: the subscriptions in a {@code Topic}; {@code Publication}: the copies of one command.
  * <li>{@code SettledDeliveries}: which acks may be retried after a lost response. {@code InterimLevels} reads its older
  *     formats.
  * <li>{@code ReturnableIds}: which taken messages may be returned to the queue; {@code RecentTakes}: their delivery

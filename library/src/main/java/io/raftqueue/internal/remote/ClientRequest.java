@@ -36,6 +36,9 @@ public sealed interface ClientRequest {
     /** The response header with the port that the request came from. A client detects a proxy by it. From version 2. */
     String PEER_PORT_HEADER = "Raftqueue-Peer-Port";
 
+    /** The request header with the newest format level whose results the client can decode. Clients below level 9 omit it. */
+    String LEVEL_HEADER = "Raftqueue-Client-Level";
+
     /** The maximum number of queues in a request for stats, or in a wait. */
     int MAX_QUEUES = 1_000;
 
@@ -135,6 +138,19 @@ public sealed interface ClientRequest {
         @Override
         public void write(WireWriter out, int version) {
             out.putByte(14).putString(queue).putVarint(limit);
+        }
+    }
+
+    /** Like {@link GetRedrives}, for the subscriptions of a queue. Needs format level 9. */
+    record GetSubscribers(String queue) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(15).putString(queue);
         }
     }
 
@@ -430,6 +446,7 @@ public sealed interface ClientRequest {
             case 12 -> Resolve.read(in);
             case 13 -> new GetRedrives(queue(in));
             case 14 -> new GetTenants(queue(in), (int) in.getVarint(0, TenantStats.MAX_LISTED, "limit"));
+            case 15 -> new GetSubscribers(queue(in));
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

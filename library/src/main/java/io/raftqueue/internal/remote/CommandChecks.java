@@ -11,6 +11,8 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Unsubscribe;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +154,10 @@ public final class CommandChecks {
             return Operation.RECEIVE;
         } else if (command instanceof Command.Configure) {
             return Operation.CONFIGURE;
+        } else if (command instanceof Subscribe subscribe) {
+            return subscribe.converts() ? Operation.CONVERT : Operation.SUBSCRIBE;
+        } else if (command instanceof Unsubscribe) {
+            return Operation.SUBSCRIBE;
         }
         return command instanceof Command.Send
                         || command instanceof Command.SendAll

@@ -6,6 +6,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.TopicRefusals;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -56,6 +57,38 @@ public record ProtocolResponse(
 
     public byte[] encode(int version) {
         return (version == ClientRequest.VERSION_1 ? withoutNewerRefusals() : this).write(version);
+    }
+
+    /**
+     * Translates the refusals that name a queue for clients below level 9. A full subscriber stays a full queue, for which
+     * their programs wait; the status line, which they quote in the exception, names it.
+     */
+    public ProtocolResponse withoutTopicRefusals() {
+        if (results.stream().noneMatch(result -> result instanceof Result.Refused refused && refused.queue() != null)) {
+            return this;
+        }
+        List<@Nullable Result> known = new ArrayList<>(results);
+        Map<Integer, ClientFailure> all = new HashMap<>(failures);
+        String status = statusLine;
+        for (int i = 0; i < known.size(); i++) {
+            if (!(known.get(i) instanceof Result.Refused refused) || refused.queue() == null) {
+                continue;
+            }
+            String text = TopicRefusals.describe(null, refused);
+            if (refused.reason() == Result.Refusal.QUEUE_FULL) {
+                known.set(i, new Result.Refused(Result.Refusal.QUEUE_FULL, refused.at() > 0 ? refused.at() : -1));
+                status = text;
+            } else {
+                boolean tooLarge = refused.reason() == Result.Refusal.TOO_LARGE
+                        || refused.reason() == Result.Refusal.TOO_MANY_COPIES;
+                known.set(i, null);
+                all.put(
+                        i,
+                        new ClientFailure(
+                                tooLarge ? ClientFailure.Kind.TOO_LARGE : ClientFailure.Kind.MALFORMED, text));
+            }
+        }
+        return new ProtocolResponse(level, secret, server, waitedMillis, status, queues, known, all, bodies, messages);
     }
 
     /** Clients of version 1 cannot decode the one refusal of level 7 that their commands can get. */

@@ -5,7 +5,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.status.ReplicaView;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +21,10 @@ final class Admission {
      * Returns the exception with which this member rejects the command, or null if it accepts it.
      *
      * @param command null for a read, which only a removed member rejects
-     * @param growth see {@link HeapCapacity#growth}
      * @param f the node's last published state
      */
     @Nullable
-    RaftQueueException rejection(@Nullable Command command, long growth, ReplicaView f) {
+    RaftQueueException rejection(@Nullable Command command, Growth growth, ReplicaView f) {
         Configuration configuration = f.configuration();
         if (f.removed() && configuration != null) {
             return Membership.removedException(core.env.self().name(), configuration, f.leader());

@@ -20,6 +20,7 @@ import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.time.Clock;
@@ -71,8 +72,8 @@ public final class ReplicaFacade {
      * Returns the exception with which this member rejects the command (a read, if it is null), or null if it accepts
      * it.
      */
-    public @Nullable RaftQueueException rejection(@Nullable Command command, long heapGrowth) {
-        return admission.rejection(command, heapGrowth, status.view());
+    public @Nullable RaftQueueException rejection(@Nullable Command command, Growth growth) {
+        return admission.rejection(command, growth, status.view());
     }
 
     public int formatLevel() {

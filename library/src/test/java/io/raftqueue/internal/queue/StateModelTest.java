@@ -31,6 +31,7 @@ import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -514,7 +515,8 @@ class StateModelTest {
                                     && !queue.tenants.deliverable(true).isEmpty()),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
-                    queue.redrives.progress());
+                    queue.redrives.progress(),
+                    TopicStats.NONE);
         }
 
         @Override

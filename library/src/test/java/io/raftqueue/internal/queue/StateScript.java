@@ -26,8 +26,16 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.command.TopicStats;
+import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.text.ErrorPattern;
+import io.raftqueue.internal.text.FilterText;
+import io.raftqueue.internal.text.HeaderFilter;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -115,6 +123,7 @@ final class StateScript implements Changes {
             case "tenants" ->
                 orNone(state.tenants(arguments.get(0), Integer.parseInt(arguments.get(1))).stream()
                         .map(StateScript::tenant));
+            case "topic" -> topic(arguments.get(0));
             case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
             case "details" -> details(arguments.get(0));
@@ -149,6 +158,32 @@ final class StateScript implements Changes {
                 + (tenant.isAt(TenantStats.AT_MAX_LEASED) ? " at max leased" : "")
                 + (tenant.isAt(TenantStats.AT_RATE_LIMIT) ? " at rate limit" : "")
                 + (tenant.isAt(TenantStats.AT_MAX_MESSAGES) ? " full" : "");
+    }
+
+    private String topic(String name) {
+        TopicStats topic = state.stats(name).topic();
+        return !state.stats(name).isTopic()
+                ? "no topic"
+                : "published %d, unmatched %d; ".formatted(topic.published(), topic.unmatched())
+                        + orNone(SubscriberReport.of(name, state::stats, queue -> false).stream()
+                                .map(StateScript::subscriber));
+    }
+
+    private static String subscriber(SubscriberReport report) {
+        SubscriberStats stats = report.stats();
+        return "%s %d/%d/%d".formatted(stats.queue(), stats.forwarded(), stats.dropped(), stats.refused())
+                + (report.blocks() ? " blocks" : "")
+                + (report.drops() ? " drops" : "");
+    }
+
+    /** Parses QUEUE, optionally followed by /CONDITION for each condition, and by ? for dropWhenFull. */
+    private static Subscriber subscriber(String word) {
+        List<String> parts = List.of(word.replace("?", "").split("/"));
+        var filter = new HeaderFilter(parts.stream()
+                .skip(1)
+                .flatMap(condition -> FilterText.parse(condition).stream())
+                .toList());
+        return new Subscriber(parts.get(0), filter, word.endsWith("?"));
     }
 
     private String propose(List<String> commands) {
@@ -220,6 +255,16 @@ final class StateScript implements Changes {
             case "purge" -> new Command.Purge(queue);
             case "purgetenant" ->
                 new PurgeTenant(queue, words[2], Long.parseLong(words[3]), Integer.parseInt(words[4]));
+            case "subscribe", "convert" ->
+                new Subscribe(
+                        queue,
+                        Arrays.stream(words)
+                                .skip(2)
+                                .map(StateScript::subscriber)
+                                .toList(),
+                        words[0].equals("convert"),
+                        senderTime());
+            case "unsubscribe" -> new Unsubscribe(queue, words[2]);
             case "configure" -> new Command.Configure(queue, limit(words[2]), limit(words[3]));
             case "delete" -> new Command.DeleteQueue(queue);
             case "set" -> new Command.Configure(queue, settings(words));
@@ -429,8 +474,10 @@ final class StateScript implements Changes {
                 + " to " + found.target();
     }
 
-    /** Parses TEXT, optionally preceded by TENANT% and followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, and @NAME or ?NAME. */
-    private SendingCommand.OutgoingMessage sending(String word) {
+    /** Parses TEXT, optionally preceded by TENANT% and followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, @NAME or ?NAME, and &HEADER=VALUE. */
+    private SendingCommand.OutgoingMessage sending(String withHeaders) {
+        List<String> items = List.of(withHeaders.split("&"));
+        String word = items.get(0);
         String tenant = word.contains("%") ? word.substring(0, word.indexOf('%')) : null;
         Matcher parts = SENDING.matcher(word.substring(word.indexOf('%') + 1));
         if (!parts.matches()) {
@@ -441,6 +488,7 @@ final class StateScript implements Changes {
         Map.of(ReservedHeaders.GROUP, 2, ReservedHeaders.PRIORITY, 6, ReservedHeaders.NAME, 8)
                 .forEach((header, group) -> headers.compute(header, (name, none) -> parts.group(group)));
         headers.compute(ReservedHeaders.TENANT, (name, none) -> tenant);
+        items.stream().skip(1).map(item -> item.split("=", 2)).forEach(pair -> headers.put(pair[0], pair[1]));
         Scheduling.OnName onName = parts.group(7) == null
                 ? Scheduling.OnName.UNNAMED
                 : parts.group(7).equals("@") ? Scheduling.OnName.REPLACE : Scheduling.OnName.KEEP;
@@ -558,7 +606,8 @@ final class StateScript implements Changes {
             return deleted.existed() ? "deleted" : "nothing to delete";
         } else if (result instanceof Result.Refused refused) {
             return "refused " + refused.reason() + (refused.at() < 0 ? "" : " of message " + (refused.at() + 1))
-                    + (refused.tenant() == null ? "" : " for tenant " + refused.tenant());
+                    + (refused.tenant() == null ? "" : " for tenant " + refused.tenant())
+                    + (refused.queue() == null ? "" : " by " + refused.queue());
         }
         throw new IllegalStateException("unexpected " + result);
     }

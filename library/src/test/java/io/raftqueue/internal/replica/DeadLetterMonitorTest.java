@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.replica.status.DeadLetterMonitor;
@@ -83,7 +84,8 @@ class DeadLetterMonitorTest {
                 new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false),
                 ReplicatedQueueStats.Settings.INITIAL,
                 QueueMetadata.NONE,
-                List.of());
+                List.of(),
+                TopicStats.NONE);
     }
 
     @Test

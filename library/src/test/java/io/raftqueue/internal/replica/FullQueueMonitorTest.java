@@ -17,6 +17,7 @@ import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
@@ -105,7 +106,8 @@ class FullQueueMonitorTest {
                 ReplicatedQueueStats.Deliveries.NONE,
                 new ReplicatedQueueStats.Settings(settings, null),
                 QueueMetadata.NONE,
-                List.of());
+                List.of(),
+                TopicStats.NONE);
     }
 
     @Test

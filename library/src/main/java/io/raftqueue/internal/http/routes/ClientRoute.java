@@ -60,7 +60,8 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         List<String> adminActions = CommandChecks.adminCommands(request);
         String peerPort = envelope.version() == ClientRequest.VERSION_1 ? null : Integer.toString(call.peerPort());
         var endWait = new CompletableFuture<Void>();
-        CompletableFuture<byte[]> response = service.respond(envelope, new CallPermissions(call), endWait);
+        CompletableFuture<byte[]> response = service.respond(
+                envelope, call.header(ClientRequest.LEVEL_HEADER) != null, new CallPermissions(call), endWait);
         if (longPoll) {
             Runnable end = () -> endWait.complete(null);
             call.onDisconnect(true, end);

@@ -5,6 +5,7 @@ import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.TopicRefusals;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
@@ -72,6 +73,7 @@ final class MoveTaskActions {
             case DEAD_LETTER_KIND ->
                 SqsError.INVALID_PARAMETER_VALUE.exception(
                         "Source queue and destination queue must both be FIFO queues or both be standard queues.");
+            case IS_TOPIC -> SqsError.INVALID_PARAMETER_VALUE.exception(TopicRefusals.describe(null, refused));
             case TOO_MANY_REDRIVES ->
                 SqsError.INVALID_PARAMETER_VALUE.exception(
                         "There is already a task running. Only one active task is allowed for a source queue arn at a given time.");

@@ -18,6 +18,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
@@ -47,6 +48,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -446,18 +448,28 @@ public final class RemoteReplica implements ClientBackend {
                 });
     }
 
-    /** The barrier reveals the format level. An older server has no tenants, and could not decode the request. */
     @Override
     public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
+        var request = new ClientRequest.GetTenants(queue, limit);
+        return listAtLevel9(queue, request, found -> ((Result.Tenants) found).tenants(), deadlineNanos);
+    }
+
+    @Override
+    public CompletableFuture<List<SubscriberReport>> subscribers(String queue, long deadlineNanos) {
+        var request = new ClientRequest.GetSubscribers(queue);
+        return listAtLevel9(queue, request, found -> ((Result.Subscribers) found).subscribers(), deadlineNanos);
+    }
+
+    /** The barrier reveals the format level. An older server has nothing to list, and could not decode the request. */
+    private <T> CompletableFuture<List<T>> listAtLevel9(
+            String queue, ClientRequest request, Function<Result, List<T>> items, long deadlineNanos) {
         return readBarrier(queue, deadlineNanos).thenCompose(upToDate -> {
             if (level < CommandCodec.LEVEL_9) {
                 return CompletableFuture.completedFuture(List.of());
             }
-            return sendReadOnly(new ClientRequest.GetTenants(queue, limit), deadlineNanos - clock.nanoTime())
-                    .thenApply(reply -> {
-                        var found = (Result.Tenants) reply.response().results().get(0);
-                        return Objects.requireNonNull(found).tenants();
-                    });
+            return sendReadOnly(request, deadlineNanos - clock.nanoTime())
+                    .thenApply(reply -> items.apply(
+                            Objects.requireNonNull(reply.response().results().get(0))));
         });
     }
 

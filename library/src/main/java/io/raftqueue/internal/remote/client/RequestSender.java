@@ -278,7 +278,7 @@ final class RequestSender {
 
     static NoLeaderException needsUpgrade(Command command, String state) {
         return new NoLeaderException("not applied: not every member of the cluster is known to run a release that "
-                + CommandCodec.capability(command.level()) + "; upgrade them, or retry when they are up (" + state
+                + CommandCodec.capability(command) + "; upgrade them, or retry when they are up (" + state
                 + ")");
     }
 

@@ -45,6 +45,7 @@ final class Server implements AutoCloseable {
     private static final int TOO_LARGE = 413;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final String BYTES = "application/octet-stream";
+    private static final String LEVEL = Integer.toString(CommandCodec.LEVEL);
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record HttpReply(
@@ -150,8 +151,14 @@ final class Server implements AutoCloseable {
             throws AttemptFailure {
         String bearerToken = token();
         List<String> headers = bearerToken == null
-                ? List.of("Content-Type", BYTES)
-                : List.of("Content-Type", BYTES, "Authorization", "Bearer " + bearerToken);
+                ? List.of("Content-Type", BYTES, ClientRequest.LEVEL_HEADER, LEVEL)
+                : List.of(
+                        "Content-Type",
+                        BYTES,
+                        ClientRequest.LEVEL_HEADER,
+                        LEVEL,
+                        "Authorization",
+                        "Bearer " + bearerToken);
         var http = new HttpRequest("POST", "/client", headers, request.encode(version, cluster));
         boolean longPoll = request.waitMillis() > 0;
         if (!exchange.beginIo()) {

@@ -85,7 +85,10 @@ public final class ClientService implements ClientEndpoint {
 
     @Override
     public CompletableFuture<byte[]> respond(
-            ClientRequest.Envelope envelope, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+            ClientRequest.Envelope envelope,
+            boolean knowsLevel9,
+            ClientPermissions permissions,
+            CompletableFuture<Void> endWait) {
         CompletableFuture<ProtocolResponse> response;
         try {
             ClientFailure foreign = checkCluster(envelope.cluster());
@@ -95,8 +98,10 @@ public final class ClientService implements ClientEndpoint {
         } catch (RuntimeException refused) {
             response = CompletableFuture.completedFuture(responses.rejected(ClientFailure.of(refused)));
         }
-        return response.handle((built, failure) ->
-                (failure == null ? built : failed(envelope.request(), failure)).encode(envelope.version()));
+        return response.handle((built, failure) -> {
+            ProtocolResponse result = failure == null ? built : failed(envelope.request(), failure);
+            return (knowsLevel9 ? result : result.withoutTopicRefusals()).encode(envelope.version());
+        });
     }
 
     /** The failure of a write is not turned into a rejection unless it is known that nothing was submitted. */
@@ -154,6 +159,10 @@ public final class ClientService implements ClientEndpoint {
             CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
             return backend.tenants(get.queue(), get.limit(), deadline(backend))
                     .thenApply(found -> responses.only(new Result.Tenants(found)));
+        } else if (request instanceof ClientRequest.GetSubscribers get) {
+            CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
+            return backend.subscribers(get.queue(), deadline(backend))
+                    .thenApply(found -> responses.only(new Result.Subscribers(found)));
         }
         return getAllStats(permissions);
     }

@@ -46,6 +46,10 @@ public final class ClientSession {
     static final int MAX_BATCH_BYTES = 500 << 10;
 
     static final int MAX_BATCH_COMMANDS = 2_048;
+
+    /** Likewise for the messages that topics forward, whose work the bytes do not show. */
+    static final int MAX_BATCH_COPIES = 10_000;
+
     private static final int MAX_COMMAND_BYTES = CommandCodec.MAX_BATCH_BYTES - CommandCodec.MAX_BATCH_OVERHEAD;
     /** One batch is resent after this time without a response, with exponential backoff. */
     private static final long RESEND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
@@ -76,6 +80,12 @@ public final class ClientSession {
         /** The format level of the command. */
         final int level;
 
+        /** See {@link CommandCodec#capability}. */
+        final String capability;
+
+        /** See {@link Growth#copies}. */
+        private final long copies;
+
         /** See {@link VersionGate#namesLeases}. */
         final boolean namesLeases;
 
@@ -91,13 +101,12 @@ public final class ClientSession {
                 Consumer<@Nullable Result> late,
                 long deadline,
                 long since) {
-            this(command, 0, caller, late, deadline, since);
+            this(command, Growth.NONE, caller, late, deadline, since);
         }
 
-        /** @param growth see {@link HeapCapacity#growth} */
         public Submission(
                 Command command,
-                long growth,
+                Growth growth,
                 CompletableFuture<Result> caller,
                 Consumer<@Nullable Result> late,
                 long deadline,
@@ -108,7 +117,7 @@ public final class ClientSession {
         private Submission(
                 Command command,
                 int size,
-                long growth,
+                Growth growth,
                 CompletableFuture<Result> caller,
                 Consumer<@Nullable Result> late,
                 long deadline,
@@ -119,7 +128,7 @@ public final class ClientSession {
                     caller,
                     late,
                     size,
-                    command.needsDiskSpace() ? size + growth + MESSAGE_OVERHEAD_BYTES * command.bodies() : 0,
+                    command.needsDiskSpace() ? size + growth.bytes() + MESSAGE_OVERHEAD_BYTES * command.bodies() : 0,
                     true,
                     deadline,
                     since);
@@ -127,6 +136,8 @@ public final class ClientSession {
             this.stores = command.bodies() > 0;
             this.endsBatch = command.unwrap().endsBatch();
             this.level = command.level();
+            this.capability = CommandCodec.capability(command);
+            this.copies = growth.copies();
             this.namesLeases = VersionGate.namesLeases(command);
         }
 
@@ -273,10 +284,12 @@ public final class ClientSession {
         boolean full = inFlight.size() == WINDOW - 1;
         List<Submission> packed = new ArrayList<>();
         int bytes = 0;
+        long copies = 0;
         String nodeState = null; // computed once, because many calls may be rejected here
         while (!waiting.isEmpty() && packed.size() < MAX_BATCH_COMMANDS) {
             Submission call = waiting.element();
-            if (isHeld(call) || (!packed.isEmpty() && bytes + call.size > MAX_BATCH_BYTES)) {
+            boolean fits = bytes + call.size <= MAX_BATCH_BYTES && copies + call.copies <= MAX_BATCH_COPIES;
+            if (isHeld(call) || (!packed.isEmpty() && !fits)) {
                 break;
             }
             waiting.remove();
@@ -291,6 +304,7 @@ public final class ClientSession {
             } else if (call.begin()) {
                 packed.add(call);
                 bytes += call.size;
+                copies += call.copies;
                 if (call.endsBatch) {
                     break;
                 }

@@ -5,8 +5,6 @@ import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
-import io.raftqueue.internal.command.EncodedMessages;
-import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
@@ -15,10 +13,9 @@ import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.TenantText;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -46,12 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>In-flight requests count together with the state, because they are about to become part of it.
  */
 public final class HeapCapacity implements AutoCloseable {
-    // Estimates for requests in flight. The state itself is measured.
-    private static final long MESSAGE_BYTES = 32;
-    private static final long GROUP_BYTES = 32;
-    private static final long NAME_BYTES = 48;
-    private static final long TENANT_BYTES = 16;
-    private static final long KEY_BYTES = 72;
+    private static final long MESSAGE_BYTES = Growth.MESSAGE_BYTES;
+    private static final long TENANT_BYTES = Growth.TENANT_BYTES;
 
     private static final int RESERVE_FACTOR = 2;
     private static final int TENANT_FACTOR = 8;
@@ -221,13 +214,10 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Returns the exception for a send in which a full tenant has a message, or null. */
-    private @Nullable OverloadedException tenantRejection(Command command, String queue, long addedBytes, long limit) {
-        Set<String> full = fullTenants(queue, addedBytes, limit);
-        for (int i = 0; !full.isEmpty() && i < command.bodies(); i++) {
-            String tenant = Objects.requireNonNullElse(command.body(i).tenant(), "");
-            List<SendingCommand.TargetedSend> sends = targetedSends(command);
-            if (full.contains(tenant)
-                    && (sends.isEmpty() || sends.get(i).queue().equals(queue))) {
+    private @Nullable OverloadedException tenantRejection(Growth growth, String queue, long limit) {
+        long addedBytes = growth.bytes();
+        for (String tenant : fullTenants(queue, addedBytes, limit)) {
+            if (growth.tenants(queue).contains(tenant)) {
                 rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(addedBytes, nanoTime.getAsLong()));
                 return new OverloadedException("not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
@@ -240,13 +230,10 @@ public final class HeapCapacity implements AutoCloseable {
         return null;
     }
 
-    /**
-     * Returns the exception that rejects this command, or null if there is capacity. Thread-safe.
-     *
-     * @param addedBytes how much the state grows by it, see {@link #growth}
-     */
+    /** Returns the exception that rejects this command, or null if there is capacity. Thread-safe. */
     @Nullable
-    public OverloadedException rejection(Command submitted, long addedBytes) {
+    public OverloadedException rejection(Command submitted, Growth growth) {
+        long addedBytes = growth.bytes();
         if (addedBytes == 0) {
             return null;
         }
@@ -254,9 +241,9 @@ public final class HeapCapacity implements AutoCloseable {
         boolean leases = command instanceof DeliveryCommand.Lease;
         // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
         boolean drains = leases || command instanceof SendingCommand.AckAndSend;
-        String queue = largestTarget(command);
+        String queue = Collections.max(growth.queues(), Comparator.comparingLong(this::usedBy));
         long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        OverloadedException ofTenant = tenantRejection(command, queue, addedBytes, limit);
+        OverloadedException ofTenant = tenantRejection(growth, queue, limit);
         if (ofTenant != null) {
             return ofTenant;
         } else if (isFull(queue, addedBytes, limit)) {
@@ -275,23 +262,6 @@ public final class HeapCapacity implements AutoCloseable {
                     + " the application's own memory, or give it more heap");
         }
         return null;
-    }
-
-    private static List<SendingCommand.TargetedSend> targetedSends(Command command) {
-        return command instanceof SendingCommand.AckAndSend ack
-                ? ack.sends()
-                : command instanceof SendingCommand.SendMany many ? many.sends() : List.of();
-    }
-
-    /** Returns the largest of the queues that the command adds to. */
-    private String largestTarget(Command command) {
-        List<SendingCommand.TargetedSend> sends = targetedSends(command);
-        return sends.isEmpty()
-                ? command.queue()
-                : sends.stream()
-                        .map(SendingCommand.TargetedSend::queue)
-                        .max(Comparator.comparingLong(this::usedBy))
-                        .orElseThrow();
     }
 
     private String cause(String queue) {
@@ -325,73 +295,6 @@ public final class HeapCapacity implements AutoCloseable {
         String text = "nothing was leased: " + reason;
         warnings.add(text, nanoTime.getAsLong());
         return new OverloadedException(text);
-    }
-
-    /**
-     * Returns the heap bytes by which this command grows the state. A lease of any size counts as one message, because
-     * a lease is small compared with the heap.
-     *
-     * @param queues looks up a queue's stats by name, returning null if it does not exist
-     */
-    public static long growth(Command submitted, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        Command command = submitted.unwrap();
-        if (command instanceof SendingCommand.AckAndSend ack) {
-            return Math.max(0, growth(ack.sends(), queues) - MESSAGE_BYTES); // it removes one
-        } else if (command instanceof DeliveryCommand.Lease lease) {
-            ReplicatedQueueStats from = queues.apply(command.queue());
-            return from == null
-                            || lease.trackedOnly()
-                            || from.available(true) == 0
-                            || from.deliveries().headTracked()
-                    ? 0
-                    : MESSAGE_BYTES;
-        } else if (command instanceof SendingCommand.SendMany many) {
-            return growth(many.sends(), queues);
-        } else if (command instanceof Command.Configure configure && configure.options() != null) {
-            return QueueMetadata.heapBytes(configure.options().putLabels());
-        } else if (!command.needsDiskSpace()) {
-            return 0;
-        }
-        ReplicatedQueueStats queue = queues.apply(command.queue());
-        boolean tracksAll = settings(queue).requiresTracking(false, -1, -1);
-        long growth = 0;
-        EncodedMessages encoded = command.encodedBodies();
-        for (int i = 0; i < command.bodies(); i++) {
-            if (command instanceof SendingCommand.SendEach sendEach) {
-                growth += growth(sendEach.sendings().get(i), queue);
-            } else if (encoded != null && encoded.isBare(i)) {
-                growth += tracksAll ? MESSAGE_BYTES : 0;
-            } else {
-                growth += growth(new SendingCommand.OutgoingMessage(command.body(i), -1, -1), queue);
-            }
-        }
-        return growth;
-    }
-
-    private static long growth(
-            List<SendingCommand.TargetedSend> sends, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        return sends.stream()
-                .mapToLong(to -> growth(to.sending(), queues.apply(to.queue())))
-                .sum();
-    }
-
-    private static long growth(SendingCommand.OutgoingMessage sending, @Nullable ReplicatedQueueStats queue) {
-        boolean grouped = sending.message().group() != null;
-        boolean named = sending.scheduling().isNamed();
-        boolean hasTenant = sending.message().tenant() != null;
-        boolean isTracked = named
-                || hasTenant
-                || sending.scheduling().priority() > 0
-                || settings(queue).requiresTracking(grouped, sending.delayMillis(), sending.timeToLiveMillis());
-        return (isTracked ? MESSAGE_BYTES : 0)
-                + (named ? NAME_BYTES : 0)
-                + (hasTenant ? TENANT_BYTES : 0)
-                + (grouped ? GROUP_BYTES : 0)
-                + (sending.message().key() == null ? 0 : KEY_BYTES);
-    }
-
-    private static ReplicatedQueueStats.Settings settings(@Nullable ReplicatedQueueStats queue) {
-        return queue == null ? ReplicatedQueueStats.Settings.INITIAL : queue.settings();
     }
 
     @Override

@@ -114,6 +114,6 @@ public final class VersionGate {
         return new NoLeaderException(
                 call.namesLeases
                         ? prefix + "has leases" + advice + ": " + nodeState
-                        : prefix + CommandCodec.capability(call.level) + advice + " (" + nodeState + ")");
+                        : prefix + call.capability + advice + " (" + nodeState + ")");
     }
 }

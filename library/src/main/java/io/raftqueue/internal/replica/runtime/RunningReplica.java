@@ -21,6 +21,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.raft.HostNode;
@@ -33,7 +34,7 @@ import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.TakeLedger;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
@@ -229,11 +230,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public CompletableFuture<Result> submit(Command submitted, long deadlineNanos, Consumer<@Nullable Result> late) {
         Command command = core.restrict(submitted);
-        long growth = HeapCapacity.growth(command, core::queueStats);
+        Growth growth = Growth.of(command, core::queueStats);
         return enter(submission(command, growth, late, deadlineNanos), core.rejection(command, growth), core::submit);
     }
 
-    private Submission submission(Command command, long growth, Consumer<@Nullable Result> late, long deadlineNanos) {
+    private Submission submission(Command command, Growth growth, Consumer<@Nullable Result> late, long deadlineNanos) {
         command.checkNames();
         return new Submission(command, growth, new CallFuture<>(), late, deadlineNanos, clock.nanoTime());
     }
@@ -245,7 +246,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         try {
             for (Command submitted : commands) {
                 Command command = core.restrict(submitted);
-                long growth = HeapCapacity.growth(command, core::queueStats);
+                Growth growth = Growth.of(command, core::queueStats);
                 Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
                 results.add(call.caller);
                 if (admit(call, core.rejection(command, growth))) {
@@ -356,7 +357,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
                 OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime()),
-                core.rejection(null, 0),
+                core.rejection(null, Growth.NONE),
                 core::readBarrier);
     }
 
@@ -389,6 +390,12 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public QueueStatsTable queueStatsTable() {
         return core.queueStatsTable();
+    }
+
+    @Override
+    public CompletableFuture<List<SubscriberReport>> subscribers(String queue, long deadlineNanos) {
+        return readBarrier(queue, deadlineNanos)
+                .thenApply(upToDate -> SubscriberReport.of(queue, core::queueStats, core::refusesSends));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.raftqueue.internal.access.Token;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.auth.RequestHead;
@@ -174,7 +175,8 @@ public final class SqsFuzzTargets {
                 ReplicatedQueueStats.Deliveries.NONE,
                 ReplicatedQueueStats.Settings.INITIAL,
                 QueueMetadata.NONE,
-                List.of());
+                List.of(),
+                TopicStats.NONE);
     }
 
     /** A message that was accepted comes back with the same checksums, and with the same text in both formats. */

@@ -104,12 +104,12 @@ class HeapCapacityTest {
     @Test
     void inFlightCommandsCountTowardCapacity() {
         Command half = new SendingCommand.SendEach("q", Collections.nCopies(6_000, delayed()));
-        long growth = HeapCapacity.growth(half, state::stats);
+        Growth growth = Growth.of(half, state::stats);
         assertThat(isRejected(half)).isFalse();
-        capacity.inFlight().add(growth);
+        capacity.inFlight().add(growth.bytes());
         assertThat(isRejected(half)).isTrue();
 
-        capacity.onApplied(growth);
+        capacity.onApplied(growth.bytes());
         assertThat(capacity.rejection(half, growth))
                 .as("until the state is sampled again")
                 .isNotNull();
@@ -428,7 +428,7 @@ class HeapCapacityTest {
 
     private RuntimeException rejection(Command command) {
         capacity.refresh(state);
-        return capacity.rejection(command, HeapCapacity.growth(command, state::stats));
+        return capacity.rejection(command, Growth.of(command, state::stats));
     }
 
     private Result apply(Command command) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable.Changes;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,8 @@ class QueueStatsTableTest {
                 ReplicatedQueueStats.Deliveries.NONE,
                 ReplicatedQueueStats.Settings.INITIAL,
                 QueueMetadata.NONE,
-                List.of());
+                List.of(),
+                TopicStats.NONE);
     }
 
     @Test

@@ -1,0 +1,47 @@
+package io.raftqueue.internal.command;
+
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The subscriptions of a queue, and its counts of messages since it got the first of them.
+ *
+ * @param published the messages that it accepted and did not store, without duplicates
+ * @param unmatched those of them that matched no filter
+ * @param subscribers sorted by queue; empty unless the queue is a topic
+ */
+public record TopicStats(long published, long unmatched, List<SubscriberStats> subscribers) {
+    /** Of a queue that is no topic. */
+    public static final TopicStats NONE = new TopicStats(0, 0, List.of());
+
+    public TopicStats {
+        subscribers = List.copyOf(subscribers);
+    }
+
+    /** Writes the number of subscribers and, if there are any, each of them and then the two counts. */
+    public void write(WireWriter out) {
+        out.putVarint(subscribers.size());
+        subscribers.forEach(subscriber -> subscriber.write(out));
+        if (!subscribers.isEmpty()) {
+            out.putVarint(published).putVarint(unmatched);
+        }
+    }
+
+    public static TopicStats read(WireReader in) {
+        List<SubscriberStats> subscribers = new ArrayList<>();
+        String previous = "";
+        for (int left = in.getCount(0, Subscriber.MAX_SUBSCRIBERS, 8, "number of subscriptions"); left > 0; left--) {
+            SubscriberStats subscriber = SubscriberStats.read(in);
+            if (subscriber.queue().compareTo(previous) <= 0) {
+                throw in.malformed("subscriber " + subscriber.queue() + " out of order");
+            }
+            subscribers.add(subscriber);
+            previous = subscriber.queue();
+        }
+        return subscribers.isEmpty()
+                ? NONE
+                : new TopicStats(in.getNumber("published"), in.getNumber("unmatched"), subscribers);
+    }
+}

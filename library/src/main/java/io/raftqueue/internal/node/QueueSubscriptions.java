@@ -1,0 +1,74 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.command.Unsubscribe;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.text.FilterText;
+import io.raftqueue.internal.text.HeaderFilter;
+import java.util.Collection;
+import java.util.List;
+
+/** Adds, lists and removes the subscriptions of one topic. */
+final class QueueSubscriptions {
+    private QueueSubscriptions() {}
+
+    private record Reported(
+            Subscription subscription,
+            long backlog,
+            long forwarded,
+            long dropped,
+            long refused,
+            boolean isBlocking,
+            boolean isDropping)
+            implements SubscriptionStatus {}
+
+    static void add(ReplicatedQueue<?> topic, Collection<Subscription> subscriptions, boolean converts) {
+        topic.checkOpen();
+        List<Subscriber> subscribers =
+                subscriptions.stream().map(QueueSubscriptions::subscriber).toList();
+        Result result = Calls.await(topic.propose(
+                new Subscribe(topic.name(), subscribers, converts, topic.node.clock.currentTimeMillis())));
+        if (!(result instanceof Result.Configured)) {
+            throw topic.node.refusals.of(topic.name(), result);
+        }
+    }
+
+    private static Subscriber subscriber(Subscription subscription) {
+        var filter = new HeaderFilter(subscription.filter().stream()
+                .flatMap(condition -> FilterText.parse(condition).stream())
+                .toList());
+        return new Subscriber(subscription.queue(), filter, subscription.dropWhenFull());
+    }
+
+    static boolean remove(ReplicatedQueue<?> topic, String queue) {
+        topic.checkOpen();
+        Result result = Calls.await(topic.propose(new Unsubscribe(topic.name(), queue)));
+        return result instanceof Result.Deleted deleted && deleted.existed();
+    }
+
+    static List<SubscriptionStatus> list(ReplicatedQueue<?> topic) {
+        topic.checkOpen();
+        return Calls.await(topic.node.backend.subscribers(topic.name(), topic.deadline())).stream()
+                .map(QueueSubscriptions::status)
+                .toList();
+    }
+
+    private static SubscriptionStatus status(SubscriberReport report) {
+        Subscriber subscriber = report.stats().subscriber();
+        return new Reported(
+                Subscription.of(subscriber.queue())
+                        .filter(FilterText.format(subscriber.filter()))
+                        .dropWhenFull(subscriber.dropWhenFull()),
+                report.backlog(),
+                report.stats().forwarded(),
+                report.stats().dropped(),
+                report.stats().refused(),
+                report.blocks(),
+                report.drops());
+    }
+}
