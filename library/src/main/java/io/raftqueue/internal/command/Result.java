@@ -280,6 +280,12 @@ public sealed interface Result {
             int at,
             @Nullable String tenant,
             @Nullable String queue) implements Result {
+        /**
+         * Stands for the messages without a tenant in the refusal of a subscriber, whose settings the sender cannot see. No
+         * tenant can have this name.
+         */
+        public static final String NO_TENANT = ".";
+
         public Refused(Refusal reason, int at, @Nullable String tenant) {
             this(reason, at, tenant, null);
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.command;
 
+import io.raftqueue.internal.text.TenantText;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,7 @@ public final class TopicRefusals {
         return switch (refused.reason()) {
             case QUEUE_FULL ->
                 subscriber + " is full"
-                        + (refused.tenant() == null ? "" : " for tenant " + refused.tenant() + " (tenantMaxMessages)")
+                        + forTenant(refused.tenant())
                         + ", and all subscribers get a message or none; consume or purge its messages, raise its limit,"
                         + " or subscribe it with dropWhenFull";
             case TOO_LARGE ->
@@ -50,5 +51,12 @@ public final class TopicRefusals {
                         + " subscriptions; remove one, or let several consumers share a queue";
             default -> throw new IllegalArgumentException(refused + " does not name a queue");
         };
+    }
+
+    private static String forTenant(@Nullable String tenant) {
+        if (Result.Refused.NO_TENANT.equals(tenant)) {
+            return " for such messages (tenantMaxMessages, " + TenantText.ALSO_WITHOUT_TENANT + ")";
+        }
+        return tenant == null ? "" : " for tenant " + tenant + " (tenantMaxMessages)";
     }
 }

@@ -98,7 +98,8 @@ final class Refusals {
         return switch (refused.reason()) {
             case QUEUE_FULL -> {
                 listeners.queueFull(other);
-                yield QueueFullException.ofSubscriber(other, refused.tenant(), text);
+                String tenant = Result.Refused.NO_TENANT.equals(refused.tenant()) ? null : refused.tenant();
+                yield QueueFullException.ofSubscriber(other, tenant, text);
             }
             case TOO_LARGE, TOO_MANY_COPIES -> new MessageTooLargeException(text);
             case EXPIRES_FIRST -> throw new ExpiresBeforeDeliveryException(text);

@@ -76,6 +76,10 @@ final class AtomicSend {
             this.publication = queue == null || queue.topic == null ? null : new Publication(queue.topic);
         }
 
+        boolean isForwarded(int position) {
+            return routes.stream().anyMatch(route -> route.positions.get(position));
+        }
+
         boolean limitsTenants() {
             return settings.get(Setting.TENANT_MAX_MESSAGES) > 0;
         }
@@ -205,12 +209,13 @@ final class AtomicSend {
 
     /** Names the target if the message was sent to a topic, because the sender does not know the subscribers. */
     private Result.Refused refused(Refusal reason, Target target, int position, @Nullable String tenant) {
-        boolean forwarded = target.routes.stream().anyMatch(route -> route.positions.get(position));
         return new Result.Refused(
                 reason,
                 position,
                 tenant,
-                forwarded ? Objects.requireNonNull(target.queue).name() : null);
+                target.isForwarded(position)
+                        ? Objects.requireNonNull(target.queue).name()
+                        : null);
     }
 
     private void count(Target target, OutgoingMessage item) {
@@ -333,8 +338,9 @@ final class AtomicSend {
                 OutgoingMessage item = sendings.get(i);
                 String tenant = TenantRules.nameOf(item.message(), queues.rules());
                 if (!TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L))) {
+                    String none = target.isForwarded(i) ? Result.Refused.NO_TENANT : null;
                     return refused(
-                            Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : null);
+                            Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : none);
                 }
             }
         }
