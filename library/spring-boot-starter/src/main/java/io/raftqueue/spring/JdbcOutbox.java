@@ -2,6 +2,7 @@ package io.raftqueue.spring;
 
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedPayload;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -163,6 +164,11 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
     /** Whether a message was refused or is waiting because of the {@link #problem}. */
     boolean isFailing() {
         return monitor.problem() != null && monitor.affectsMessages();
+    }
+
+    /** See {@link OutboxRelay#waiting}. */
+    Map<String, String> waiting() {
+        return relay.waiting();
     }
 
     double pending() {

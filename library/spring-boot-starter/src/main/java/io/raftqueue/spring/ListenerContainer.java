@@ -2,6 +2,7 @@ package io.raftqueue.spring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Worker;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -42,6 +43,7 @@ final class ListenerContainer
     private final ListenerScanner scanner;
     private final QueueConfigurer configurer;
     private final boolean enabled;
+    private final Duration timeout;
     private final Object lock = new Object();
 
     private volatile List<ListenerMethod> listeners = List.of();
@@ -78,12 +80,18 @@ final class ListenerContainer
     @GuardedBy("lock")
     private boolean closing;
 
+    /** @param timeout how long the startup waits for the subscriptions */
     ListenerContainer(
-            ApplicationContext context, ListenerScanner scanner, QueueConfigurer configurer, boolean enabled) {
+            ApplicationContext context,
+            ListenerScanner scanner,
+            QueueConfigurer configurer,
+            boolean enabled,
+            Duration timeout) {
         this.context = context;
         this.scanner = scanner;
         this.configurer = configurer;
         this.enabled = enabled;
+        this.timeout = timeout;
     }
 
     @Override
@@ -91,7 +99,9 @@ final class ListenerContainer
         List<ListenerMethod> found = scanner.scan(); // validated even if they do not run in this instance
         listeners = enabled ? found : List.of();
         disabledJobs = enabled ? scanner.disabledJobs() : List.of();
+        List<ListenerSubscription> subscriptions = scanner.subscriptions();
         configurer.onAnswered(this::subscribe);
+        configurer.subscribe(enabled ? subscriptions : List.of(), timeout);
     }
 
     @Override

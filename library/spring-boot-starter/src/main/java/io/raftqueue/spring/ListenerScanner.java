@@ -3,9 +3,11 @@ package io.raftqueue.spring;
 import io.raftqueue.Backoff;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Subscription;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.spring.AnnotatedMethods.Found;
 import io.raftqueue.spring.ListenerMethod.Parameter;
 import io.raftqueue.spring.ListenerMethod.View;
@@ -16,7 +18,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -51,6 +55,7 @@ final class ListenerScanner {
     private final Observations observations;
     private final Duration drain;
     private final List<DisabledJob> disabledJobs = new ArrayList<>();
+    private final List<ListenerSubscription> subscriptions = new ArrayList<>();
 
     ListenerScanner(
             ConfigurableListableBeanFactory beans,
@@ -79,7 +84,9 @@ final class ListenerScanner {
                 if (found.annotation() instanceof QueueScheduled scheduled) {
                     job(found, bean, scheduled).ifPresent(listeners::add);
                 } else {
-                    listeners.add(listener(found, bean, (QueueListener) found.annotation()));
+                    var annotation = (QueueListener) found.annotation();
+                    listeners.add(listener(found, bean, annotation));
+                    subscription(found, annotation).ifPresent(subscriptions::add);
                 }
             } catch (IllegalArgumentException | IllegalStateException | BeansException e) {
                 throw new SetupException(
@@ -101,6 +108,41 @@ final class ListenerScanner {
     /** Returns the jobs that {@link #scan} has left out. */
     List<DisabledJob> disabledJobs() {
         return List.copyOf(disabledJobs);
+    }
+
+    /** Returns the subscriptions that {@link #scan} has found, each once. Throws if they contradict each other. */
+    List<ListenerSubscription> subscriptions() {
+        Map<String, ListenerSubscription> byName = new LinkedHashMap<>();
+        for (ListenerSubscription each : subscriptions) {
+            ListenerSubscription other = byName.putIfAbsent(each.name(), each);
+            if (other != null && !other.subscription().equals(each.subscription())) {
+                throw new SetupException(
+                        other.listener() + " and " + each.listener() + " subscribe " + each.name()
+                                + " with a different filter or dropWhenFull, but a queue has one subscription to a topic.",
+                        "Give each listener a queue of its own.");
+            }
+        }
+        return List.copyOf(byName.values());
+    }
+
+    private Optional<ListenerSubscription> subscription(Found found, QueueListener annotation) {
+        require(
+                !annotation.topic().isEmpty() || (annotation.filter().length == 0 && !annotation.dropWhenFull()),
+                "filter and dropWhenFull need a topic");
+        String topic = resolve(annotation.topic());
+        if (topic.isEmpty()) {
+            return Optional.empty();
+        }
+        String queue = resolve(annotation.value());
+        require(!topic.equals(queue), "its queue is its topic: name a queue of this service's own as the value");
+        List<String> conditions = Stream.of(annotation.filter())
+                .map(this::resolve)
+                .filter(condition -> !condition.isEmpty())
+                .toList();
+        return Optional.of(new ListenerSubscription(
+                found.name(),
+                Name.checked("topic name", topic),
+                Subscription.of(queue).filter(conditions).dropWhenFull(annotation.dropWhenFull())));
     }
 
     private static void checkSharing(String queue, List<ListenerMethod> sharing) {

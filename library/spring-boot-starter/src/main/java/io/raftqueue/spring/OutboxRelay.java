@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +82,12 @@ final class OutboxRelay {
         return run != null;
     }
 
+    /** Returns why the rows of some queues were last not sent and will be retried, by queue. */
+    Map<String, String> waiting() {
+        Run current = run;
+        return current == null ? Map.of() : new TreeMap<>(current.waiting);
+    }
+
     /** Starts a round now. */
     void wake() {
         wakeUps.release();
@@ -104,11 +112,12 @@ final class OutboxRelay {
         }
     }
 
-    /** The relay from a start to a stop. Only its thread uses the fields that are not volatile. */
+    /** The relay from a start to a stop. Only its thread uses the private fields. */
     private final class Run {
         final Thread thread = new Thread(this::loop, "raftqueue-outbox");
         volatile boolean stopping;
         volatile boolean abandoned;
+        final Map<String, String> waiting = new ConcurrentHashMap<>();
 
         private final Map<String, Long> skippedSince = new HashMap<>();
         private final RefusedTenants refusedTenants = new RefusedTenants();
@@ -174,6 +183,11 @@ final class OutboxRelay {
             Map<String, CompletableFuture<?>> sends = new HashMap<>();
             byQueue.forEach((queue, rows) -> sends.put(queue, send(rows)));
             byQueue.forEach((queue, rows) -> settle(rows, Objects.requireNonNull(sends.get(queue))));
+            // If no row was found, another instance has sent those that waited.
+            waiting.keySet()
+                    .removeIf(queue -> (byQueue.isEmpty() || byQueue.containsKey(queue))
+                            && !skippedSince.containsKey(queue)
+                            && !refusedTenants.hasTenantOf(queue));
             return !byQueue.isEmpty();
         }
 
@@ -204,6 +218,7 @@ final class OutboxRelay {
                 table.park(first, failure.toString());
                 return true;
             }
+            waiting.put(first.queue(), String.valueOf(failure.getMessage()));
             if (oneTenant && refusedTenants.add(first)) {
                 warn("the outbox rows of one tenant of queue " + first.queue() + " will be retried", failure);
                 return false;

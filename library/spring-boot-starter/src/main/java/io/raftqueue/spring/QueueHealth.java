@@ -52,10 +52,19 @@ final class QueueHealth {
     Report check() {
         Map<String, Object> details = new LinkedHashMap<>();
         Status status = provider instanceof RaftNode node ? checkNode(node.status(), details) : checkClient(details);
-        Map<String, String> refusals = configurer.refusals();
-        if (!refusals.isEmpty()) {
-            details.put("refusedSettings", refusals);
+        Map<String, String> settings = configurer.refusedSettings();
+        if (!settings.isEmpty()) {
+            details.put("refusedSettings", settings);
             status = Status.DOWN;
+        }
+        Map<String, String> subscriptions = configurer.refusedSubscriptions();
+        if (!subscriptions.isEmpty()) {
+            details.put("refusedSubscriptions", subscriptions);
+            status = Status.DOWN;
+        }
+        List<String> pending = configurer.pendingSubscriptions();
+        if (!pending.isEmpty()) { // the status stays, or the rolling upgrade that they wait for would wait for them
+            details.put("pendingSubscriptions", pending);
         }
         return new Report(status, details);
     }
@@ -69,12 +78,15 @@ final class QueueHealth {
         if (!(outbox instanceof JdbcOutbox jdbc)) {
             return report;
         }
-        String problem = jdbc.problem();
-        if (problem == null) {
-            return report;
-        }
         Map<String, Object> details = new LinkedHashMap<>(report.details());
-        details.put("outbox", problem);
+        String problem = jdbc.problem();
+        if (problem != null) {
+            details.put("outbox", problem);
+        }
+        Map<String, String> waiting = jdbc.waiting();
+        if (!waiting.isEmpty()) {
+            details.put("outboxWaiting", waiting);
+        }
         return new Report(jdbc.isFailing() ? Status.DOWN : report.status(), details);
     }
 

@@ -31,6 +31,30 @@ public @interface QueueListener {
     /** The name of the queue. */
     String value();
 
+    /**
+     * The topic to which the queue subscribes at startup; see {@link io.raftqueue.RaftQueue#addSubscription}. The
+     * subscription replaces an earlier one of this queue to this topic, and stays when the application stops or the
+     * attribute is removed. If the cluster refuses it during the startup, that fails. Defaults to none.
+     *
+     * @since 0.5.0
+     */
+    String topic() default "";
+
+    /**
+     * The conditions that a message of the {@link #topic} must meet, such as {@code {"type=paid,refunded", "!test"}}; see
+     * {@link io.raftqueue.Subscription#filter(java.util.List)}. An empty one is ignored.
+     *
+     * @since 0.5.0
+     */
+    String[] filter() default {};
+
+    /**
+     * Whether the queue misses the messages of the {@link #topic} while it is full, instead of stopping the publishers.
+     *
+     * @since 0.5.0
+     */
+    boolean dropWhenFull() default false;
+
     /** The maximum number of concurrent calls in this instance, 1 to 1,000. */
     int concurrency() default 1;
 

@@ -106,7 +106,7 @@ public class RaftQueueAutoConfiguration {
                 observations(observations),
                 properties.drain());
         return new ListenerContainer(
-                context, scanner, configurer, properties.listener().enabled());
+                context, scanner, configurer, properties.listener().enabled(), properties.timeout());
     }
 
     @Bean

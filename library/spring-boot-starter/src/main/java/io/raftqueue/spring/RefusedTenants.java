@@ -17,6 +17,7 @@ final class RefusedTenants {
 
     private final Set<String> tenantKeys = new HashSet<>();
     private final Set<String> queuesOfNoTenant = new HashSet<>();
+    private final Set<String> queues = new HashSet<>();
     private long lastRefusalNanos;
 
     /** Whether the queue may still accept the rows of other tenants after it has refused this row so. */
@@ -35,6 +36,7 @@ final class RefusedTenants {
             return false;
         }
         lastRefusalNanos = System.nanoTime();
+        queues.add(row.queue());
         String key = OutboxRow.tenantKey(row.options());
         return key == null ? queuesOfNoTenant.add(row.queue()) : tenantKeys.add(key);
     }
@@ -47,7 +49,12 @@ final class RefusedTenants {
         if (System.nanoTime() - lastRefusalNanos >= quietTime.toNanos()) {
             tenantKeys.clear();
             queuesOfNoTenant.clear();
+            queues.clear();
         }
+    }
+
+    boolean hasTenantOf(String queue) {
+        return queues.contains(queue);
     }
 
     /** See {@link OutboxRow#tenantKey(String)}. */

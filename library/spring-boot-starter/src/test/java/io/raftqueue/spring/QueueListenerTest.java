@@ -219,6 +219,22 @@ class QueueListenerTest {
                     @QueueListener("no spaces")
                     void ship(Order order) {}
                 }),
+                arguments("write one condition for each header", new Object() {
+                    @QueueListener(value = "q", topic = "t", filter = "type=a,region=b")
+                    void ship(Order order) {}
+                }),
+                arguments("filter and dropWhenFull need a topic", new Object() {
+                    @QueueListener(value = "q", filter = "type=a")
+                    void ship(Order order) {}
+                }),
+                arguments("its queue is its topic", new Object() {
+                    @QueueListener(value = "q", topic = "q")
+                    void ship(Order order) {}
+                }),
+                arguments("topic name", new Object() {
+                    @QueueListener(value = "q", topic = "no spaces")
+                    void ship(Order order) {}
+                }),
                 arguments("shop.absent", new Object() {
                     @QueueListener("${shop.absent}")
                     void ship(Order order) {}

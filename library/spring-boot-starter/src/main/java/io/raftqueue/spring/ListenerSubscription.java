@@ -1,0 +1,20 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.Subscription;
+
+/**
+ * The subscription that a {@link QueueListener} declares.
+ *
+ * @param listener the class and the method
+ */
+record ListenerSubscription(String listener, String topic, Subscription subscription) {
+    /** Returns what identifies it in the cluster: the queue and the topic. */
+    String name() {
+        return "queue " + subscription.queue() + " to topic " + topic;
+    }
+
+    @Override
+    public String toString() {
+        return "the subscription of " + name() + " by " + listener;
+    }
+}

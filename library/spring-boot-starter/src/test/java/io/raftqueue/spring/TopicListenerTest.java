@@ -1,0 +1,252 @@
+package io.raftqueue.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** When a listener's queue subscribes to its topic, and what happens if it cannot. */
+@SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds listeners by reflection
+class TopicListenerTest {
+    @RegisterExtension
+    final Applications applications = new Applications();
+
+    @RegisterExtension
+    final Warnings warnings = new Warnings();
+
+    private final RaftNode node = applications.closeLater(RaftNode.temporary());
+    private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+
+    static class Billing {
+        final BlockingQueue<String> received = new LinkedBlockingQueue<>();
+
+        @QueueListener(
+                value = "billing",
+                topic = "${topic:orders}",
+                filter = {"${types:}", "!test"})
+        void bill(String order) {
+            received.add(order);
+        }
+    }
+
+    private ConfigurableApplicationContext start(Class<?> bean, String... properties) {
+        return applications.start(
+                List.of(bean, StarterOnly.class),
+                beans -> beans.getBeanFactory().registerSingleton("node", node),
+                properties);
+    }
+
+    private ConfigurableApplicationContext startBeforeTheCluster(String address) {
+        return applications.start(
+                List.of(Billing.class, StarterOnly.class),
+                beans -> warnings.collect(),
+                "raftqueue.servers=" + address,
+                "raftqueue.timeout=1s");
+    }
+
+    private List<Subscription> subscriptions() {
+        return orders.subscriptions().stream()
+                .map(SubscriptionStatus::subscription)
+                .toList();
+    }
+
+    private static QueueHealth.Report health(ConfigurableApplicationContext application) {
+        return application.getBean(QueueHealth.class).check();
+    }
+
+    private void useOrdersAsAQueue() {
+        orders.send("old");
+        assertThat(orders.poll()).isEqualTo("old");
+    }
+
+    @Test
+    void aStartedServiceIsSubscribedWithItsFilterAndSettings() throws Exception {
+        var application =
+                start(Billing.class, "types=type = paid, refunded", "raftqueue.queues.billing.max-messages=7");
+
+        assertThat(node.queue("billing", PayloadCodec.string()).settings()).containsEntry("maxMessages", "7");
+        SendOptions paid = SendOptions.none().header("type", "paid");
+        orders.send("no type");
+        orders.send("a test", paid.header("test", "yes"));
+        orders.send("paid", paid);
+
+        assertThat(application.getBean(Billing.class).received.take()).isEqualTo("paid");
+        assertThat(health(application).details()).doesNotContainKeys("pendingSubscriptions", "refusedSubscriptions");
+    }
+
+    @Test
+    void theLastStartDecidesTheFilterAndNothingUnsubscribes() throws Exception {
+        start(Billing.class, "types=type=paid").close();
+        start(Billing.class).close();
+        start(Billing.class, "types=type=other", "raftqueue.listener.enabled=false");
+        orders.send("while it was down");
+
+        var withoutTopic = start(Billing.class, "topic=");
+
+        assertThat(withoutTopic.getBean(Billing.class).received.take()).isEqualTo("while it was down");
+        assertThat(subscriptions()).containsExactly(Subscription.of("billing").whereAbsent("test"));
+    }
+
+    static class Sharing {
+        @QueueListener(value = "analytics", topic = "orders", filter = "type=a,b", dropWhenFull = true)
+        void first(String order) {}
+
+        @QueueListener(value = "analytics", topic = "${topic}", filter = "type=${types}", dropWhenFull = true)
+        void second(String order) {}
+    }
+
+    @Test
+    void listenersOfOneQueueMustAgreeAboutEachTopic() {
+        assertThatThrownBy(() -> start(Sharing.class, "topic=orders", "types=a"))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll("Sharing.first", "Sharing.second", "a queue of its own");
+        assertThat(subscriptions()).isEmpty();
+
+        start(Sharing.class, "topic=orders", "types=b,a");
+        start(Sharing.class, "topic=returns", "types=c");
+
+        assertThat(subscriptions())
+                .containsExactly(
+                        Subscription.of("analytics").where("type", "a", "b").dropWhenFull(true));
+        assertThat(node.queue("returns", PayloadCodec.string()).subscriptions()).hasSize(1);
+    }
+
+    @Test
+    void aQueueInUseFailsTheStartupUntilItIsConverted() {
+        useOrdersAsAQueue();
+        assertThatThrownBy(() -> start(Billing.class))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll("Billing.bill", "queue orders is in use", "convertToTopic");
+
+        orders.convertToTopic(List.of(Subscription.of("shipping")));
+        start(Billing.class);
+        assertThat(subscriptions()).extracting(Subscription::queue).containsExactly("billing", "shipping");
+    }
+
+    @Test
+    void aTokenNeedsTheRolesToSubscribeAndNoOthers(@TempDir Path directory) throws Exception {
+        String reader = "rq_" + "a".repeat(43);
+        String subscriber = "rq_" + "b".repeat(43);
+        Path access = Files.writeString(
+                directory.resolve("access"),
+                "reader " + hash(reader) + " receive\nsubscriber " + hash(subscriber) + " send,receive\n");
+        HttpAdapter http = applications.closeLater(
+                HttpAdapter.builder(node).address("127.0.0.1:0").access(access).start());
+        String servers = "raftqueue.servers=" + http.address();
+
+        assertThatThrownBy(() -> applications.start(Billing.class, servers, "raftqueue.token=" + reader))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll("Billing.bill", "send and receive for the queue");
+
+        applications.start(Billing.class, servers, "raftqueue.token=" + subscriber);
+        assertThat(subscriptions()).hasSize(1);
+    }
+
+    private static String hash(String token) throws Exception {
+        return "sha256:"
+                + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8)));
+    }
+
+    @Test
+    @Tag("slow")
+    void aRefusalAfterTheStartupIsReportedAndRetried() throws Exception {
+        useOrdersAsAQueue();
+        String address = "localhost:" + FreePorts.one();
+        var application = startBeforeTheCluster(address);
+        assertThat(health(application).details())
+                .containsEntry("pendingSubscriptions", List.of("queue billing to topic orders"));
+
+        try (var http = HttpAdapter.builder(node).address(address).start()) {
+            await().untilAsserted(() -> assertThat(health(application).details().get("refusedSubscriptions"))
+                    .asString()
+                    .contains("queue orders is in use"));
+            assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+            assertThat(warnings.lines).anyMatch(line -> line.contains("Billing.bill was refused"));
+
+            orders.convertToTopic(List.of(Subscription.of("shipping")));
+            await().until(() -> health(application).status() == QueueHealth.Status.UP);
+            orders.send("A-1");
+            assertThat(application.getBean(Billing.class).received.take()).isEqualTo("A-1");
+            application.close();
+        }
+    }
+
+    static class BillingAndLeftovers extends Billing {
+        @QueueListener("orders")
+        void leftover(Message<String> order) {}
+    }
+
+    /** The node stands for a cluster in a rolling upgrade, which serves everything but subscriptions. */
+    @Test
+    void untilTheUpgradeOnlyTheTopicWaits() throws Exception {
+        var upgraded = new AtomicBoolean();
+        MethodInterceptor gate = call -> {
+            if (call.getMethod().getName().equals("addSubscription") && !upgraded.get()) {
+                throw new NoLeaderException("not every member has topics");
+            }
+            return call.proceed();
+        };
+        MethodInterceptor gatedQueues = call -> call.getMethod().getName().equals("queue")
+                ? intercepted(RaftQueue.class, call.proceed(), gate)
+                : call.proceed();
+        var application = applications.start(
+                List.of(BillingAndLeftovers.class, StarterOnly.class),
+                beans -> beans.getBeanFactory()
+                        .registerSingleton("node", intercepted(QueueProvider.class, node, gatedQueues)),
+                "raftqueue.timeout=5m");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        BlockingQueue<String> received = application.getBean(Billing.class).received;
+
+        queues.send("billing", "direct");
+        assertThat(received.take()).isEqualTo("direct");
+        assertThatThrownBy(() -> queues.send("orders", "early")).isInstanceOf(NoLeaderException.class);
+        assertThat(application.getBean(QueueListeners.class).workers("orders"))
+                .as("a lease would put the topic in use")
+                .isEmpty();
+        assertThat(health(application))
+                .isEqualTo(new QueueHealth.Report(
+                        QueueHealth.Status.UP,
+                        Map.of("pendingSubscriptions", List.of("queue billing to topic orders"))));
+
+        upgraded.set(true);
+        queues.send("orders", "A-1");
+        assertThat(received.take()).isEqualTo("A-1");
+        await().until(() ->
+                application.getBean(QueueListeners.class).workers("orders").size() == 1);
+    }
+
+    private static Object intercepted(Class<?> type, Object target, MethodInterceptor interceptor) {
+        var factory = new ProxyFactory(type, interceptor);
+        factory.setTarget(target);
+        return factory.getProxy();
+    }
+}
