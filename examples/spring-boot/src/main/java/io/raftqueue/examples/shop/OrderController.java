@@ -9,7 +9,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Accepts orders. An order is both stored and queued, or neither. */
+/** Accepts orders. An order is both stored and published to the topic {@code orders}, or neither. */
 @RestController
 class OrderController {
     private final JdbcTemplate jdbc;

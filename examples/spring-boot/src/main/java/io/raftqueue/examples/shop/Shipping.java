@@ -17,7 +17,7 @@ class Shipping {
         this.jdbc = jdbc;
     }
 
-    @QueueListener(value = "orders", concurrency = 8)
+    @QueueListener(value = "shipping", topic = "orders", concurrency = 8)
     public void ship(Order order) {
         if (jdbc.update("INSERT INTO shipments VALUES (?) ON CONFLICT DO NOTHING", order.id()) == 1) {
             LOG.info("shipped {}", order);

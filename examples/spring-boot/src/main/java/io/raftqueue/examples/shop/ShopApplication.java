@@ -4,7 +4,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
 /**
- * Accepts orders over HTTP and ships them, including those accepted before a crash.
+ * Accepts orders over HTTP, and ships and bills them, including those accepted before a crash.
  *
  * <pre>
  * java -jar examples/spring-boot/target/shop.jar

@@ -12,7 +12,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
-/** The shop, printing when it is ready, when its shutdown begins and when each handler starts. */
+/** The shop, printing when it is ready, when its shutdown begins and when each handler of shipping starts. */
 class LifecycleProbe implements ObservationHandler<ReceiverContext<Map<String, String>>> {
     static final String READY = "probe: ready";
     static final String CLOSING = "probe: closing";
@@ -41,6 +41,8 @@ class LifecycleProbe implements ObservationHandler<ReceiverContext<Map<String, S
 
     @Override
     public void onStart(ReceiverContext<Map<String, String>> context) {
-        System.out.println(HANDLER + context.getCarrier().get(QueueTemplate.OUTBOX_ID));
+        if (context.getLowCardinalityKeyValue("queue").getValue().equals("shipping")) {
+            System.out.println(HANDLER + context.getCarrier().get(QueueTemplate.OUTBOX_ID));
+        }
     }
 }

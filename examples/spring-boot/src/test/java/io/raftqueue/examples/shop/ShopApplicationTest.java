@@ -73,17 +73,20 @@ class ShopApplicationTest {
     }
 
     @Test
-    void anOrderIsShippedOnceAndCounted() throws Exception {
+    void anOrderIsShippedAndBilledOnceAndCounted() throws Exception {
         assertThat(request("/actuator/prometheus", null).body()).contains("raftqueue_ready 1.0");
         order("A-1");
         order("A-1");
         await().untilAsserted(() -> assertThat(
                         request("/actuator/prometheus", null).body().lines())
                 .contains(
-                        "raftqueue_queue_acknowledged_total{queue=\"orders\"} 1.0",
-                        "raftqueue_queue_sent_total{queue=\"orders\"} 1.0",
+                        "raftqueue_queue_acknowledged_total{queue=\"shipping\"} 1.0",
+                        "raftqueue_queue_acknowledged_total{queue=\"billing\"} 1.0",
+                        "raftqueue_queue_sent_total{queue=\"shipping\"} 1.0",
                         "raftqueue_outbox_pending 0.0"));
         assertThat(service.getBean(JdbcTemplate.class).queryForList("SELECT order_id FROM shipments", String.class))
+                .containsExactly("A-1");
+        assertThat(service.getBean(JdbcTemplate.class).queryForList("SELECT order_id FROM invoices", String.class))
                 .containsExactly("A-1");
     }
 

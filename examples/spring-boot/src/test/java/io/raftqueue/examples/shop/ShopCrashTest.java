@@ -100,7 +100,8 @@ class ShopCrashTest {
                     "--raftqueue.id=" + id,
                     "--raftqueue.members=" + String.join(",", members),
                     "--raftqueue.directory=" + directory.resolve(id),
-                    "--raftqueue.queues.orders.lease=3s",
+                    "--raftqueue.queues.shipping.lease=3s",
+                    "--raftqueue.queues.billing.lease=3s",
                     "--raftqueue.queues.orders.deduplication-window=" + KEY_WINDOW);
         }
 
@@ -173,7 +174,7 @@ class ShopCrashTest {
     }
 
     @Test
-    void everyCommittedOrderIsShippedAndNoOther() throws Exception {
+    void everyCommittedOrderIsShippedAndBilledAndNoOther() throws Exception {
         for (Instance instance : instances) {
             instance.start(); // all at once, so that they race to create the outbox table
             var customer = new Thread(instance::takeOrders);
@@ -198,6 +199,8 @@ class ShopCrashTest {
             assertThat(ids("SELECT id FROM raftqueue_outbox")).isEmpty();
             assertThat(ids("SELECT id FROM orders EXCEPT SELECT order_id FROM shipments"))
                     .isEmpty();
+            assertThat(ids("SELECT order_id FROM invoices ORDER BY 1"))
+                    .isEqualTo(ids("SELECT id FROM orders ORDER BY 1"));
         });
         assertThat(ids("SELECT order_id FROM shipments EXCEPT SELECT id FROM orders"))
                 .isEmpty();
@@ -213,7 +216,7 @@ class ShopCrashTest {
         instance.awaitShipping();
     }
 
-    /** The rows come back after the queue has forgotten their keys, so a handler gets a repeat with the same id. */
+    /** The rows come back after the topic has forgotten their keys, so a handler gets a repeat with the same id. */
     private void killBetweenSendAndDelete(Instance instance) throws Exception {
         jdbc.execute(HOLD_A_RELAY);
         jdbc.execute("SELECT pg_advisory_lock(1)");
