@@ -12,7 +12,8 @@ public interface Deliveries<T> extends Iterable<Delivery<T>>, AutoCloseable {
     List<Delivery<T>> all();
 
     /**
-     * Atomically acknowledges all deliveries that are not yet settled. Safe to retry.
+     * Atomically acknowledges all deliveries that are not yet settled. Safe to retry. If their
+     * {@linkplain Delivery#setResult results} exceed 256 KiB together, they are acknowledged in several steps, in order.
      *
      * @return the stale deliveries, which were skipped; see {@link StaleDeliveryException}
      */

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,32 @@ public interface Delivery<T> extends AutoCloseable {
      * expired.
      */
     Duration leaseRemaining();
+
+    /**
+     * Sets the result that the ack of this delivery stores, as JSON; see {@link RaftQueue#outcome}. It goes with any ack through
+     * this object or its batch, also one with sends or that of a worker, and is discarded if the delivery ends in another way.
+     * A queue without the setting {@code keepOutcomes} discards it too, and a warning is logged.
+     *
+     * <pre>{@code exports.subscribe(4, job -> job.setResult(export(job.payload())));}</pre>
+     *
+     * @param result of any type; it is encoded now
+     * @throws CodecException if it cannot be encoded. The lease continues, and a handler that does not catch it fails
+     * @throws MessageTooLargeException if it exceeds the {@code maxMessageBytes} of this node or client; likewise
+     * @throws IllegalStateException if the delivery is already settled
+     * @since 0.5.0
+     */
+    default void setResult(Object result) {
+        setResult(result, PayloadCodec.json(Object.class));
+    }
+
+    /**
+     * Like {@link #setResult(Object)}, with any codec.
+     *
+     * @since 0.5.0
+     */
+    default <R> void setResult(R result, PayloadCodec<R> codec) {
+        throw new UnsupportedOperationException("setResult");
+    }
 
     /** Acknowledges the message as processed, which removes it permanently. */
     void ack();

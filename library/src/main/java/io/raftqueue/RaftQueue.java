@@ -211,6 +211,53 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
+     * Returns what has become of a message, with its result or error. The queue needs the setting {@code keepOutcomes}, and a
+     * client the role {@code browse}. The read is linearizable, and safe to retry.
+     *
+     * @throws IllegalArgumentException if the queue does not keep outcomes, or is a topic that did not store the message
+     * @since 0.5.0
+     */
+    default MessageOutcome outcome(long id) {
+        throw new UnsupportedOperationException("outcome");
+    }
+
+    /**
+     * Like {@link #outcome}, but waits while the message is {@linkplain MessageOutcome#isPending pending}, also through
+     * failovers. After {@code wait} the future completes with the pending outcome, at most a second late. Cancelling it ends
+     * the wait. Waiting takes no thread and writes nothing.
+     *
+     * <pre>{@code Export export = exports.outcomeAsync(id, Duration.ofMinutes(1)).get().result(Export.class);}</pre>
+     *
+     * @param wait zero only looks the message up; at most 365 days count
+     * @return fails as {@link #outcome} throws, also if the setting is removed meanwhile; with {@link NoLeaderException} if the
+     *     cluster gave no answer at all within both the wait and the timeout; with {@link ClosedException} on close
+     * @since 0.5.0
+     */
+    default CompletableFuture<MessageOutcome> outcomeAsync(long id, Duration wait) {
+        throw new UnsupportedOperationException("outcomeAsync");
+    }
+
+    /**
+     * Like {@link #outcome}, for the message that was sent with this {@linkplain SendOptions#key(String) idempotency key}.
+     * After the {@linkplain QueueSettings#deduplicationWindow() deduplication window}, the state is unknown.
+     *
+     * @throws IllegalArgumentException also if the key is malformed
+     * @since 0.5.0
+     */
+    default MessageOutcome outcomeByKey(String key) {
+        throw new UnsupportedOperationException("outcomeByKey");
+    }
+
+    /**
+     * Like {@link #outcomeAsync}, by key. Once the message is found, the wait may outlast the deduplication window.
+     *
+     * @since 0.5.0
+     */
+    default CompletableFuture<MessageOutcome> outcomeByKeyAsync(String key, Duration wait) {
+        throw new UnsupportedOperationException("outcomeByKeyAsync");
+    }
+
+    /**
      * Removes and returns the head, or returns null if the queue is empty cluster-wide. Delivery is at-most-once: if
      * the response is lost, the message may be lost with it.
      */
@@ -374,6 +421,18 @@ public interface RaftQueue<T> extends AutoCloseable {
      * @return the ids of the new messages; fails with {@link StaleDeliveryException} if the delivery is stale
      */
     default CompletableFuture<List<Long>> ackAsync(String receipt, Consumer<Sends> sends) {
+        throw new UnsupportedOperationException("ackAsync");
+    }
+
+    /**
+     * Like {@link #ackAsync(String, Consumer)}, and stores a result as {@link Delivery#setResult} describes. The future fails
+     * if the result is too large or cannot be encoded; the lease then continues.
+     *
+     * @param sends may add no message
+     * @since 0.5.0
+     */
+    default <R> CompletableFuture<List<Long>> ackAsync(
+            String receipt, R result, PayloadCodec<R> codec, Consumer<Sends> sends) {
         throw new UnsupportedOperationException("ackAsync");
     }
 

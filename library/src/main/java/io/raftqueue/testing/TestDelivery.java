@@ -8,11 +8,13 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -53,6 +55,9 @@ public final class TestDelivery<T> implements Delivery<T> {
     @GuardedBy("this")
     private Duration lease = Duration.ofSeconds(30);
 
+    @GuardedBy("this")
+    private @Nullable Object result;
+
     private TestDelivery(Message<T> message, int deliveryCount) {
         this.message = message;
         this.deliveryCount = deliveryCount;
@@ -84,6 +89,24 @@ public final class TestDelivery<T> implements Delivery<T> {
     /** Returns the messages that the handler sent with its ack. */
     public synchronized List<Sent> sent() {
         return sent;
+    }
+
+    /**
+     * Returns the result that the handler has set, as it was passed, or null. Only an ack would store it.
+     *
+     * @since 0.5.0
+     */
+    public synchronized @Nullable Object result() {
+        return result;
+    }
+
+    /** Records the result without encoding it. */
+    @Override
+    public synchronized <R> void setResult(R value, PayloadCodec<R> codec) {
+        if (settlement != null) {
+            throw new IllegalStateException("message " + id() + " is already settled: set its result before the ack");
+        }
+        result = Objects.requireNonNull(value, "result");
     }
 
     @Override

@@ -123,7 +123,7 @@ class SourceMutantsTest {
                 "node.QueueViewTest#drainToFullTargetLosesNothing",
                 change(
                         "node/QueueView",
-                        "var unused = queue.putBackAndWait(messages.subList(next, messages.size()));",
+                        "var unused = PutBacks.submitAndWait(queue, messages.subList(next, messages.size()));",
                         "")),
         BLOCKED_PUT_SPINS(
                 "node.QueueViewTest#blockedPutWritesNothing",

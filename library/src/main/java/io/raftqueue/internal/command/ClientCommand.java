@@ -72,7 +72,7 @@ public record ClientCommand(long session, long request, int position, Command co
 
     @Override
     public Command unwrap() {
-        return command;
+        return command.unwrap();
     }
 
     @Override

@@ -36,6 +36,7 @@ public sealed interface Command
                 PurgeTenant,
                 Subscribe,
                 Unsubscribe,
+                LimitOutcomes,
                 Rewrite,
                 ShortenDelays,
                 ExtendExpiry,
@@ -43,7 +44,7 @@ public sealed interface Command
     /** Returns the name of the target queue. */
     String queue();
 
-    /** Returns the command without its {@link ClientCommand} wrapper, if any. */
+    /** Returns the command without the {@link ClientCommand} and {@link AckWithResults} around it, if any. */
     default Command unwrap() {
         return this;
     }

@@ -87,7 +87,11 @@ public final class CommandCodec {
             return "can do this";
         }
         boolean topics = command.unwrap() instanceof Subscribe || command.unwrap() instanceof Unsubscribe;
-        return "has " + (topics ? "topics" : "tenants") + " (0.5.0)";
+        Command own = command instanceof ClientCommand client ? client.command() : command;
+        boolean outcomes = own instanceof AckWithResults
+                || (own instanceof Command.Configure configure
+                        && configure.settings().containsKey(Setting.KEEP_OUTCOMES));
+        return "has " + (topics ? "topics" : outcomes ? "outcomes" : "tenants") + " (0.5.0)";
     }
 
     /** Returns the lowest level that a batch of these commands requires. */
@@ -235,7 +239,7 @@ public final class CommandCodec {
         return readCommand(tag, queue, level, in, bodies);
     }
 
-    private static Command readCommand(CommandTag tag, String queue, int level, WireReader in, Bodies bodies) {
+    static Command readCommand(CommandTag tag, String queue, int level, WireReader in, Bodies bodies) {
         Command command;
         try {
             command = tag.reader.read(queue, in, bodies);

@@ -66,7 +66,9 @@ public enum CommandTag {
             (queue, in, bodies) ->
                     DeliveryCommand.Lease.readWithOrder(queue, in, bodies).asTrackedOnly()),
     SUBSCRIBE(47, 9, Subscribe::read),
-    UNSUBSCRIBE(48, 9, Unsubscribe::read);
+    UNSUBSCRIBE(48, 9, Unsubscribe::read),
+    ACK_WITH_RESULTS(49, 9, AckWithResults::read),
+    LIMIT_OUTCOMES(50, 9, (queue, in, bodies) -> new LimitOutcomes(queue, in.getNumber("bytes for outcomes")));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

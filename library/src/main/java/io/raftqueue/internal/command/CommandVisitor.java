@@ -31,6 +31,8 @@ public interface CommandVisitor<C> {
 
     Result visit(DeliveryCommand.AckLeased command, C context);
 
+    Result visit(AckWithResults command, C context);
+
     Result visit(DeliveryCommand.Nack command, C context);
 
     Result visit(DeliveryCommand.Extend command, C context);
@@ -76,4 +78,6 @@ public interface CommandVisitor<C> {
     Result visit(ShortenDelays command, C context);
 
     Result visit(Rewrite command, C context);
+
+    Result visit(LimitOutcomes command, C context);
 }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadata not sent to clients
  * @param redrives the newest first; sent to clients only on request
  * @param topic likewise
+ * @param outcomes not sent to clients
  */
 public record ReplicatedQueueStats(
         String name,
@@ -51,7 +52,8 @@ public record ReplicatedQueueStats(
         Settings settings,
         QueueMetadata metadata,
         List<RedriveProgress> redrives,
-        TopicStats topic) {
+        TopicStats topic,
+        OutcomeStats outcomes) {
     /**
      * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
      */
@@ -62,6 +64,44 @@ public record ReplicatedQueueStats(
 
     /** The limit that a state starts with, until it reaches level 8. */
     public static final int DEFAULT_MAX_QUEUES = 1_000;
+
+    /** Creates stats without outcomes. */
+    public ReplicatedQueueStats(
+            String name,
+            long uid,
+            long depth,
+            long bytes,
+            long headId,
+            long nextId,
+            long headSentAtMillis,
+            long taken,
+            long purged,
+            long putBack,
+            long refused,
+            Deliveries deliveries,
+            Settings settings,
+            QueueMetadata metadata,
+            List<RedriveProgress> redrives,
+            TopicStats topic) {
+        this(
+                name,
+                uid,
+                depth,
+                bytes,
+                headId,
+                nextId,
+                headSentAtMillis,
+                taken,
+                purged,
+                putBack,
+                refused,
+                deliveries,
+                settings,
+                metadata,
+                redrives,
+                topic,
+                OutcomeStats.NONE);
+    }
 
     /**
      * The lease, delay and dead-letter stats of a queue.

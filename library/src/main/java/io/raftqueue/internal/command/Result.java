@@ -251,6 +251,13 @@ public sealed interface Result {
         }
     }
 
+    /** The answers to a client's {@link OutcomeLookup}s, in their order; none if its wait has timed out. */
+    record LookedUp(List<StoredOutcome> outcomes) implements Result {
+        public LookedUp {
+            outcomes = List.copyOf(outcomes);
+        }
+    }
+
     /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {

@@ -117,7 +117,11 @@ public final class ResultCodec {
                     Result.Subscribers.class,
                     (result, out) -> SubscriberReport.writeAll(result.subscribers(), out),
                     in -> new Result.Subscribers(SubscriberReport.readAll(in)))
-            .add(Result.Refused.class, ResultCodec::writeRefusedByQueue, ResultCodec::readRefusedByQueue);
+            .add(Result.Refused.class, ResultCodec::writeRefusedByQueue, ResultCodec::readRefusedByQueue)
+            .add(
+                    Result.LookedUp.class,
+                    (result, out) -> StoredOutcome.writeAll(result.outcomes(), out),
+                    in -> new Result.LookedUp(StoredOutcome.readAll(in)));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;

@@ -61,7 +61,9 @@ public enum Setting {
     /** The number of ready, leased and delayed messages at which a tenant's sends are refused; 0 for no limit. */
     TENANT_MAX_MESSAGES(21, 9, 0, Long.MAX_VALUE, 0),
     /** 1 if SQS sends to a standard queue take their group id as the tenant. */
-    FAIR_RECEIVES(22, 9, 0, 1, 0);
+    FAIR_RECEIVES(22, 9, 0, 1, 0),
+    /** How long the queue remembers what became of a message that has left it; 0 for not at all. */
+    KEEP_OUTCOMES(23, 9, 0, 31_622_400_000L, 0);
 
     private static final int LOW_DELIVERY_LIMIT = 3;
 

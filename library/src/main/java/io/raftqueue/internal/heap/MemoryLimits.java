@@ -57,6 +57,14 @@ public record MemoryLimits(long heap) {
         return heap / 16 * 11;
     }
 
+    /**
+     * The outcomes of all queues, by their fixed sizes. They do not count toward the three limits above, and shrink to an
+     * eighth of this as the other state approaches {@link #stateWithReserve}.
+     */
+    public long outcomes() {
+        return heap / 8;
+    }
+
     /** Messages that were fetched and have not reached their callers. */
     public long fetchedMessages() {
         return heap / 4;

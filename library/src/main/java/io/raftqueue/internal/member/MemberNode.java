@@ -6,6 +6,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
@@ -115,6 +116,11 @@ public final class MemberNode extends ReplicatedNode
             clientService = service;
         }
         return service;
+    }
+
+    @Override
+    protected OutcomeSource outcomeSource() {
+        return new MemberOutcomes(replica, threads.readers());
     }
 
     @Override

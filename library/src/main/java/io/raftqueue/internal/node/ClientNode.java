@@ -5,6 +5,7 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
@@ -54,6 +55,11 @@ final class ClientNode extends ReplicatedNode {
     @Override
     protected boolean refusesLeases(ReplicatedQueueStats queue) {
         return false;
+    }
+
+    @Override
+    protected OutcomeSource outcomeSource() {
+        return remote;
     }
 
     @Override

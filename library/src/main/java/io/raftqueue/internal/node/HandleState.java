@@ -37,6 +37,7 @@ final class HandleState {
         node.workers.close(lifecycle);
         lifecycle.stop(this::closedException);
         node.consumers.onHandleClosed(lifecycle, queue, this::closedException);
+        node.outcomes.stop(lifecycle::equals, this::closedException);
         lifecycle.finishClose();
         afterClose.run();
     }

@@ -5,12 +5,14 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -55,6 +57,9 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     /** See {@link #onLateSuccess}. */
     volatile boolean succeededLate;
+
+    /** What its ack stores, or null. */
+    volatile @Nullable MessageBody result;
 
     private volatile boolean returned;
 
@@ -280,6 +285,26 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     @Override
+    public <R> void setResult(R value, PayloadCodec<R> codec) {
+        Attempt<T> attempt = lastAttempt;
+        if (settled && (attempt == null || !attempt.done().isCompletedExceptionally())) {
+            throw new IllegalStateException(this + " is already settled: set its result before the ack");
+        }
+        result = leases.node.results.encode(fetched.queue(), value, codec);
+    }
+
+    @Override
+    public long resultBytes() {
+        MessageBody body = result;
+        return body == null ? 0 : body.size() + body.metadataLength();
+    }
+
+    @Override
+    public void adoptResultOf(HeldMessage earlier) {
+        result = ((LeasedMessage<?>) earlier).result;
+    }
+
+    @Override
     public void ack() {
         settle(Settlement.ack());
     }
@@ -287,11 +312,12 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     @Override
     public List<Long> ack(Consumer<Sends> sends) {
         managedByHandler = true;
-        return Calls.await(leases.ack(fetched.queueUid(), deliveryId(), sends).thenApply(ids -> {
-            settled = true; // only on success: if a queue is full, the lease continues
-            ended = true;
-            return ids;
-        }));
+        return Calls.await(
+                leases.ack(fetched.queueUid(), deliveryId(), result, sends).thenApply(ids -> {
+                    settled = true; // only on success: if a queue is full, the lease continues
+                    ended = true;
+                    return ids;
+                }));
     }
 
     @Override

@@ -168,12 +168,12 @@ final class Leases<T> implements WorkSource<T> {
         if (late.isEmpty() || node.backend.formatLevel() < CommandCodec.LEVEL_8) {
             return CompletableFuture.completedFuture(stale);
         }
-        var ack = new DeliveryCommand.SettleAnyDelivery(
-                queue.name(),
-                late.get(0).queueUid(),
-                late.stream().map(LeasedMessage::deliveryId).toList(),
-                DeliveryCommand.SettleAnyDelivery.ACK);
-        return queue.propose(ack).thenApply(result -> {
+        CompletableFuture<Result> acked = node.results.submit(
+                queue,
+                late,
+                some -> new DeliveryCommand.SettleAnyDelivery(
+                        queue.name(), late.get(0).queueUid(), some, DeliveryCommand.SettleAnyDelivery.ACK));
+        return acked.thenApply(result -> {
             List<LeasedDelivery<T>> remaining = new ArrayList<>(stale);
             remaining.removeAll(late);
             stale(result, late.size()).forEach(position -> remaining.add(late.get(position)));
@@ -203,10 +203,11 @@ final class Leases<T> implements WorkSource<T> {
      */
     CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
         long submittedAt = node.clock.leaseNanoTime();
-        CompletableFuture<Result> result = submit(
-                batch.get(0).fetched.queueUid(),
-                batch.stream().map(LeasedMessage::deliveryId).toList(),
-                settlement); // may throw
+        long queueUid = batch.get(0).fetched.queueUid();
+        // Both may throw.
+        CompletableFuture<Result> result = settlement.kind() == Settlement.Kind.ACK
+                ? node.results.submit(queue, batch, some -> new DeliveryCommand.Ack(queue.name(), queueUid, some))
+                : submit(queueUid, batch.stream().map(LeasedMessage::deliveryId).toList(), settlement);
         batch.forEach(item -> item.onSubmitted(settlement)); // before the response can end them
         CompletableFuture<List<LeasedDelivery<T>>> done = Calls.completeOn(
                 result,
@@ -393,19 +394,21 @@ final class Leases<T> implements WorkSource<T> {
         return Calls.completeOn(all, node.threads);
     }
 
-    CompletableFuture<List<Long>> ack(String receipt, Consumer<Sends> sends) {
+    CompletableFuture<List<Long>> ack(String receipt, @Nullable MessageBody result, Consumer<Sends> sends) {
         return withReceiptSecret(() -> {
             Receipts.ParsedReceipt parsed = node.receipts.read(receipt);
-            return Calls.completeOn(ack(parsed.queueUid(), parsed.delivery(), sends), node.threads);
+            return Calls.completeOn(ack(parsed.queueUid(), parsed.delivery(), result, sends), node.threads);
         });
     }
 
-    /** Atomically acknowledges a delivery and sends messages. */
-    CompletableFuture<List<Long>> ack(long queueUid, DeliveryCommand.Delivery delivery, Consumer<Sends> sends) {
+    /** Atomically acknowledges a delivery, stores its result if it has one, and sends messages. */
+    CompletableFuture<List<Long>> ack(
+            long queueUid, DeliveryCommand.Delivery delivery, @Nullable MessageBody ackResult, Consumer<Sends> sends) {
         List<SendingCommand.TargetedSend> all = CollectedSends.collect(node, true, sends);
         if (all.isEmpty()) {
-            return settle(queueUid, List.of(delivery), Settlement.ack()).thenApply(stale -> {
-                if (!stale.isEmpty()) {
+            var ack = new DeliveryCommand.Ack(queue.name(), queueUid, List.of(delivery));
+            return queue.propose(node.results.attach(ack, ackResult)).thenApply(result -> {
+                if (!stale(result, 1).isEmpty()) {
                     throw stale(delivery.id());
                 }
                 return List.of();
@@ -416,7 +419,8 @@ final class Leases<T> implements WorkSource<T> {
             return CompletableFuture.failedFuture(new MessageTooLargeException(
                     "message " + delivery.id() + " of queue " + queue.name() + " was not acknowledged, and " + excess));
         }
-        return queue.propose(new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all))
+        return queue.propose(node.results.attach(
+                        new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all), ackResult))
                 .thenApply(result -> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();

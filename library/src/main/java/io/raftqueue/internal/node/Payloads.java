@@ -123,7 +123,7 @@ final class Payloads<T> {
     /**
      * Restores the interrupt flag, which the thrower cleared, because the caller does not see the InterruptedException.
      */
-    private static void restoreInterrupt(Throwable failure) {
+    static void restoreInterrupt(Throwable failure) {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }

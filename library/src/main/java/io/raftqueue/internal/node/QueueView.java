@@ -259,7 +259,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                 }
             }
         } finally {
-            var unused = queue.putBackAndWait(messages.subList(next, messages.size()));
+            var unused = PutBacks.submitAndWait(queue, messages.subList(next, messages.size()));
         }
     }
 

@@ -23,6 +23,7 @@ import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
@@ -101,6 +102,8 @@ public abstract class ReplicatedNode
     final Receipts receipts;
     final Refusals refusals;
     final MovedCounts movedCounts = new MovedCounts(this);
+    final AckResults results = new AckResults(this);
+    final OutcomeCalls outcomes = new OutcomeCalls(this);
     final Traces traces;
 
     final Workers workers;
@@ -411,6 +414,9 @@ public abstract class ReplicatedNode
                 refusesLeases(stats));
     }
 
+    /** Returns where the outcomes of messages come from. */
+    protected abstract OutcomeSource outcomeSource();
+
     /** Whether this node refuses new leases from the queue, because it has used up its share of the heap. */
     protected abstract boolean refusesLeases(ReplicatedQueueStats queue);
 
@@ -548,6 +554,7 @@ public abstract class ReplicatedNode
                 workers.closeAll();
             }
             lifecycle.stop(exception);
+            outcomes.stop(handle -> true, exception);
             whenClosed.forEach(Runnable::run);
             consumers.stop(exception);
 
@@ -575,6 +582,7 @@ public abstract class ReplicatedNode
                 "node " + configuredId + " stopped after a fatal error: " + cause + "; close it, and check its log",
                 cause);
         lifecycle.stop(exception);
+        outcomes.stop(handle -> true, exception);
         Calls.whenDone(started, (callers, never) -> {
             callers.stop(exception);
             callers.abandon(exception);

@@ -8,9 +8,9 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
 import io.raftqueue.Message;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -25,10 +25,12 @@ import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.SendingCommand;
@@ -49,12 +51,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -266,8 +264,37 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public CompletableFuture<List<Long>> ackAsync(String receipt, Consumer<Sends> sends) {
         return Calls.orFailed(() -> {
             handle.checkOpen();
-            return leases.ack(receipt, sends);
+            return leases.ack(receipt, null, sends);
         });
+    }
+
+    @Override
+    public <R> CompletableFuture<List<Long>> ackAsync(
+            String receipt, R result, PayloadCodec<R> codec, Consumer<Sends> sends) {
+        return Calls.orFailed(() -> {
+            handle.checkOpen();
+            return leases.ack(receipt, node.results.encode(name, result, codec), sends);
+        });
+    }
+
+    @Override
+    public MessageOutcome outcome(long id) {
+        return node.outcomes.find(this, handle.lifecycle, new OutcomeLookup(name, id));
+    }
+
+    @Override
+    public CompletableFuture<MessageOutcome> outcomeAsync(long id, Duration wait) {
+        return node.outcomes.await(this, handle.lifecycle, new OutcomeLookup(name, id), wait);
+    }
+
+    @Override
+    public MessageOutcome outcomeByKey(String key) {
+        return node.outcomes.find(this, handle.lifecycle, OutcomeLookup.byKey(name, key));
+    }
+
+    @Override
+    public CompletableFuture<MessageOutcome> outcomeByKeyAsync(String key, Duration wait) {
+        return node.outcomes.await(this, handle.lifecycle, OutcomeLookup.byKey(name, key), wait);
     }
 
     CompletableFuture<Result> propose(Command command) {
@@ -387,21 +414,6 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** Decodes the payload of a removed message. */
     T payload(FetchedMessage taken) {
         return payloads.decode(taken.encoded(), "it was removed from the queue, and");
-    }
-
-    /** Returns unused messages of one take to the queue. The future completes when they are back. */
-    CompletableFuture<Void> putBack(List<FetchedMessage> taken) {
-        var done = new CompletableFuture<Void>();
-        node.consumers.putBack(taken, returned -> {
-            if (returned) {
-                done.complete(null);
-            } else {
-                done.completeExceptionally(
-                        new OutcomeUnknownException("whether " + taken.size() + " messages are back in queue " + name
-                                + " is not known: the response was lost, or the node has stopped"));
-            }
-        });
-        return done;
     }
 
     @Override
@@ -623,21 +635,6 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     long pollable() {
         awaitReadBarrier();
         return FetchMode.ready(FetchMode.TAKE, node.backend.queueStats(name));
-    }
-
-    /** Like {@link #putBack}, but waits up to the call timeout, so that a subsequent size includes the messages. */
-    CompletableFuture<Void> putBackAndWait(List<FetchedMessage> taken) {
-        CompletableFuture<Void> returned = putBack(taken);
-        CompletableFuture<Void> wait = returned.copy();
-        Future<?> end = node.threads.timer.schedule(() -> wait.cancel(false), view.timeoutNanos, TimeUnit.NANOSECONDS);
-        try {
-            wait.join();
-        } catch (CompletionException | CancellationException e) {
-            LOG.debug("messages are still being returned to queue {}", name, e);
-        } finally {
-            end.cancel(false);
-        }
-        return returned;
     }
 
     /** Waits until this replica has applied everything that was acknowledged before this call. */

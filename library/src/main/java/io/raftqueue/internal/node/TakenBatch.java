@@ -54,7 +54,8 @@ final class TakenBatch<T> implements TakenMessages<T> {
             } catch (RuntimeException e) {
                 boolean first = decoded.isEmpty();
                 if (returned == null) { // otherwise all were returned, and may now belong to another caller
-                    var others = queue.putBackAndWait(taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
+                    var others = PutBacks.submitAndWait(
+                            queue, taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
                     returned = first ? others : null;
                 }
                 if (first) {
@@ -70,7 +71,7 @@ final class TakenBatch<T> implements TakenMessages<T> {
     @Override
     public synchronized CompletableFuture<Void> putBack() {
         if (returned == null) {
-            returned = queue.putBack(messages == null ? taken : taken.subList(0, messages.size()));
+            returned = PutBacks.submit(queue, messages == null ? taken : taken.subList(0, messages.size()));
         }
         return Calls.completeOn(returned, queue.node.threads);
     }

@@ -14,6 +14,8 @@
  *   <li>{@code TakenBatch}: the messages of one take, which its caller may return to the queue.
  *   <li>{@code BrowseIterator} and {@code Inspection}: read messages without removing them. The log may have relocated
  *       a body ({@code StoredBody}), and a codec may reject it ({@code DecodedResults}).
+ *   <li>{@code OutcomeCalls}: looks up what became of a message, or waits for it. {@code AckResults} adds the results of
+ *       deliveries to whichever ack settles them, so workers batch and order those acks like any others.
  *   <li>{@code SettingsChange}: changes the settings of a queue for the whole cluster.
  *   <li>{@code RequestNumbering}: makes the commands of one HTTP request idempotent.
  *   <li>{@code Traces}: propagates trace context from senders to handlers.

@@ -10,6 +10,9 @@ final class ChangeRuns {
     private final Changes changes;
     private final long index;
 
+    /** The cluster time of the batch. */
+    final long time;
+
     // The pending run. Its count is 0 if there is none.
     private long bodyQueue;
     private long firstBody;
@@ -26,7 +29,8 @@ final class ChangeRuns {
     /** The pending run of each subscriber, whose copies alternate with those of the others. */
     private final TreeMap<Long, Copies> copies = new TreeMap<>();
 
-    ChangeRuns(Changes changes, long index) {
+    ChangeRuns(Changes changes, long index, long time) {
+        this.time = time;
         this.changes = changes;
         this.index = index;
     }
@@ -72,6 +76,10 @@ final class ChangeRuns {
     void dropped(long queueUid, String queue) {
         flush();
         changes.queueDropped(queueUid, queue);
+    }
+
+    void ended(String queue, long fromId, long toId) {
+        changes.ended(queue, fromId, toId);
     }
 
     void secret(long secret) {

@@ -30,6 +30,13 @@ public interface Changes {
     /** Called when a queue's secondary body queue is deleted with the queue. */
     default void bodiesDropped(long bodyQueue) {}
 
+    /**
+     * Called when messages of a queue that keeps outcomes may have ceased to be ready, delayed or leased: some of those with
+     * ids from {@code fromId} to below {@code toId}. Also called when the queue stops keeping outcomes. These calls are not
+     * coalesced.
+     */
+    default void ended(String queue, long fromId, long toId) {}
+
     /** Called with the secret from which receipts are derived. Called once in the lifetime of a cluster. */
     default void secret(long secret) {}
 

@@ -25,7 +25,7 @@ final class Cleaning {
         for (QueueData queue : queues) {
             long dead = reclaimableBytes(queue);
             if (dead > 0
-                    && dead >= queue.tracked.logBytes()
+                    && dead >= queue.tracked.logBytes() + outcomeBytes(queue)
                     && !oldest(queue, 1).isEmpty()) {
                 qualified.add(queue);
                 deadBytes += dead;
@@ -37,6 +37,16 @@ final class Cleaning {
                         .max(Comparator.comparingLong(queue -> queue.bodies.deadBytes()))
                         .map(queue -> new PinningBodies(queue.name(), queue.uid(), oldest(queue, limit)))
                         .orElse(null);
+    }
+
+    /** Results are secondary bodies, so they do not hold up the cleaning of the primary ones. */
+    private static long outcomeBytes(QueueData queue) {
+        return queue.outcomes == null || cleansPrimary(queue) ? 0 : queue.outcomes.logBytes();
+    }
+
+    private static boolean cleansPrimary(QueueData queue) {
+        return queue.bodies.primary.deadBytes()
+                >= queue.bodies.secondary.bodies().deadBytes();
     }
 
     private static long reclaimableBytes(QueueData queue) {
@@ -62,7 +72,7 @@ final class Cleaning {
     private static List<StoredMessage> oldest(QueueData queue, int limit) {
         BodyQueue primary = queue.bodies.primary;
         BodyQueue secondary = queue.bodies.secondary.bodies();
-        List<StoredMessage> found = primary.deadBytes() >= secondary.deadBytes()
+        List<StoredMessage> found = cleansPrimary(queue)
                 ? primaryBodies(queue, primary.oldestPinning(limit))
                 : secondaryBodies(queue, secondary.oldestPinning(limit));
         return coversRange(queue)
@@ -84,7 +94,11 @@ final class Cleaning {
         long uid = queue.bodies.secondary.uid();
         long end = bodies[bodies.length - 1] + 1;
         List<StoredMessage> found = new ArrayList<>();
-        queue.tracked.forEachSecondaryBodyBelow(end, (id, body) -> found.add(new StoredMessage(id, uid, body)));
+        MessageTable.BodyVisitor add = (id, body) -> found.add(new StoredMessage(id, uid, body));
+        queue.tracked.forEachSecondaryBodyBelow(end, add);
+        if (queue.outcomes != null) {
+            queue.outcomes.forEachBodyBelow(end, add);
+        }
         queue.bodies.moved().idsWithBodyBelow(end, queue.range()).forEach(id -> found.add(queue.bodies.locate(id)));
         found.sort(Comparator.comparingLong(StoredMessage::body));
         return found;

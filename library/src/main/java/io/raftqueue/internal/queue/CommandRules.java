@@ -1,11 +1,13 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandVisitor;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
@@ -138,6 +140,17 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     public Result visit(DeliveryCommand.AckLeased command, BatchContext batch) {
         QueueData queue = touch(command, command.queueUid(), batch);
         return queue == null ? allStale(command) : batch.deliveries.ackLeased(queue, command.deliveries());
+    }
+
+    @Override
+    public Result visit(AckWithResults command, BatchContext batch) {
+        return OutcomeRules.ack(command, touch(command, command.queueUid(), batch), batch);
+    }
+
+    @Override
+    public Result visit(LimitOutcomes command, BatchContext batch) {
+        batch.queues.outcomeBudget.setLimit(batch.node, command.bytes());
+        return new Result.Done();
     }
 
     @Override
@@ -304,6 +317,8 @@ final class CommandRules implements CommandVisitor<BatchContext> {
                     queue.bodies.rewrite(
                             message, item.bodyQueue(), item.body(), batch.slot + i, batch.uids, batch.runs);
                     queue.tracked.update(message);
+                } else if (queue.outcomes != null) {
+                    queue.outcomes.rewrite(item, batch.slot + i, batch);
                 }
             }
         }

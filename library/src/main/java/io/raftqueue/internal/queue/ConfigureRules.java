@@ -46,6 +46,7 @@ final class ConfigureRules {
         }
         batch.queues.touched.add(queue);
         queue.setSettings(after, batch.time, batch.queues.rules());
+        OutcomeRules.onConfigured(queue, before, batch.runs);
         batch.sends.keys.windowChanged(queue, before.get(Setting.DEDUPLICATION_WINDOW), batch.time);
         QueueMetadata metadata = queue.metadata();
         if (options != null && !(after.equals(before) && labels.equals(metadata.labels()))) {

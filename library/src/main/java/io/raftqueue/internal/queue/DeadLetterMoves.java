@@ -141,7 +141,7 @@ public final class DeadLetterMoves {
                 break;
             }
             to.addMoved(item.content(), message.priority, batch.slot + i, batch);
-            queue.purge(message, batch.runs);
+            OutcomeRules.removeMoved(queue, message.id, to, to, batch);
         }
         return new Result.Done();
     }

@@ -4,6 +4,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredState;
@@ -78,7 +79,7 @@ final class DeliveryRules {
     }
 
     /**
-     * Processes the leases, delays and TTLs that are due, and continues purges. Returns false if there was nothing to do.
+     * Processes the leases, delays, TTLs and outcomes that are due, and continues purges. Returns false if there was nothing to do.
      *
      * @param dueQueues the number of queues that have something due
      */
@@ -97,6 +98,7 @@ final class DeliveryRules {
         processed += expireRange(queue, end - processed);
         processed += queue.releasePurged(end - processed, runs);
         processed += tenants == null ? 0 : tenants.processDue(time, end - processed);
+        processed += queue.outcomes == null ? 0 : queue.outcomes.expire(end - processed, runs);
         TokenBucket rateLimit = queue.rateLimit();
         if (rateLimit != null && rateLimit.nextDue() <= time) {
             rateLimit.refill(time);
@@ -355,7 +357,7 @@ final class DeliveryRules {
         TrackedMessage message = find(queue, delivery);
         if (message != null) {
             queue.counters.acked++;
-            queue.remove(message, true, runs);
+            queue.remove(message, OutcomeKind.DONE, true, runs);
             return true;
         }
         return queue.tracked.find(delivery.id()) == null && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
@@ -376,7 +378,7 @@ final class DeliveryRules {
                 return ack(queue, delivery);
             }
             queue.counters.acked++;
-            queue.remove(message, false, runs); // so the receipt of the latest delivery becomes stale
+            queue.remove(message, OutcomeKind.DONE, false, runs); // so the latest receipt becomes stale
             return true;
         });
     }
@@ -690,7 +692,7 @@ final class DeliveryRules {
 
     private void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {
         message.fence();
-        queue.counters.deadLettered++;
+        queue.onDeadLettered(message.id, runs);
         queue.tracked.setState(message, reason, diedAt());
     }
 
@@ -699,7 +701,7 @@ final class DeliveryRules {
             deadLetter(queue, message, StoredState.EXPIRED);
         } else {
             queue.counters.expired++;
-            queue.remove(message, false, runs);
+            queue.remove(message, OutcomeKind.EXPIRED, false, runs);
         }
     }
 

@@ -44,6 +44,11 @@ final class PurgedMessages {
         return message != null && message.entry > 0;
     }
 
+    /** Whether the purge has removed this message, and has not released it yet. */
+    boolean holds(long id) {
+        return tracked.find(id) != null || (id >= nextId && id < endId && holes.nextAbsent(id) == id);
+    }
+
     long heapBytes() {
         return tracked.heapBytes() + holes.heapBytes() + moved.heapBytes();
     }
@@ -52,8 +57,14 @@ final class PurgedMessages {
      * Releases up to {@code limit} tracked messages or runs of the range, and returns their number.
      *
      * @param onRemoved releases a tracked message
+     * @param onRun receives the ids of each run
      */
-    int release(int limit, Consumer<TrackedMessage> onRemoved, MessageBodies bodies, ChangeRuns runs) {
+    int release(
+            int limit,
+            Consumer<TrackedMessage> onRemoved,
+            IdRuns.Visitor onRun,
+            MessageBodies bodies,
+            ChangeRuns runs) {
         int steps = 0;
         for (; steps < limit && !isEmpty(); steps++) {
             TrackedMessage message = tracked.first();
@@ -61,18 +72,19 @@ final class PurgedMessages {
                 tracked.remove(message);
                 onRemoved.accept(message);
             } else {
-                releaseRun(bodies, runs);
+                releaseRun(onRun, bodies, runs);
             }
         }
         return steps;
     }
 
     /** Only the cleaner uses the bytes of released bodies, so each run may count as the average. */
-    private void releaseRun(MessageBodies bodies, ChangeRuns runs) {
+    private void releaseRun(IdRuns.Visitor onRun, MessageBodies bodies, ChangeRuns runs) {
         long count = Math.min(Math.min(endId, holes.nextPresent(nextId)) - nextId, moved.contiguousCount(nextId));
         long following = holes.nextAbsent(nextId + count);
         long share = following >= endId ? bytes : bytes / (endId - nextId) * (following - nextId);
         bodies.releaseRange(moved, nextId, count, share, runs);
+        onRun.run(nextId, nextId + count);
         bytes -= share;
         nextId = following;
     }

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeKind;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -64,6 +66,10 @@ final class QueueData {
     /** Null unless the queue has subscriptions. */
     @Nullable
     Topic topic;
+
+    /** Null until the queue first keeps outcomes. */
+    @Nullable
+    OutcomeTable outcomes;
 
     /** Not recorded before level 9. */
     boolean leasedOnce;
@@ -132,11 +138,12 @@ final class QueueData {
     }
 
     /**
-     * Returns when the next lease, delay or TTL expires or the rate limit allows deliveries again, or
+     * Returns when the next lease, delay, TTL or outcome expires or the rate limit allows deliveries again, or
      * {@link Long#MAX_VALUE} for never. An unfinished purge is due at once.
      */
     long nextDue() {
         long next = isReleasingPurged() ? 0 : Math.min(tracked.nextDue(), range.nextDue());
+        next = outcomes == null ? next : Math.min(next, outcomes.nextDue());
         return rateLimit == null ? next : Math.min(next, rateLimit.nextDue());
     }
 
@@ -278,6 +285,9 @@ final class QueueData {
             }
         }
         returnable.onReturned(id);
+        if (outcomes != null) { // also without the setting, which may be set again before the row expires
+            outcomes.erase(id, batch.runs);
+        }
         batch.queues.recentTakes.restore(uid, restored);
         tracked.add(restored);
         counters.taken--;
@@ -291,7 +301,7 @@ final class QueueData {
         if (!run.isEmpty()) {
             TrackedMessage head = run.get(0);
             for (TrackedMessage message : run) {
-                remove(message, false, batch.runs);
+                remove(message, OutcomeKind.TAKEN, false, batch.runs);
                 returnable.onTaken(message.id, batch.queues.rules().limits().maxOlderReturnable());
                 batch.queues.recentTakes.recordTake(uid, message);
             }
@@ -304,7 +314,7 @@ final class QueueData {
         if (range.nextDue() < Long.MAX_VALUE) {
             batch.queues.recentTakes.recordTake(uid, from, count, range::expires);
         }
-        removeFromRange(from, count, batch.runs);
+        removeFromRange(from, count, OutcomeKind.TAKEN, batch.runs);
         counters.taken += count;
         return new Result.Taken(uid, from, count, first.bodyQueue(), first.body());
     }
@@ -340,7 +350,8 @@ final class QueueData {
     }
 
     /** Permanently removes messages from the range and releases their bodies. */
-    private void removeFromRange(long id, long count, ChangeRuns runs) {
+    private void removeFromRange(long id, long count, OutcomeKind outcome, ChangeRuns runs) {
+        recordOutcome(id, count, outcome, runs);
         for (long from = id; from < id + count; ) {
             long runLength = Math.min(id + count - from, bodies.moved().contiguousCount(from));
             bodies.releaseRange(bodies.moved(), from, runLength, range.remove(from, runLength), runs);
@@ -387,10 +398,10 @@ final class QueueData {
                 message.until = diedAt;
                 message.fence();
                 tracked.add(message);
-                counters.deadLettered++;
+                onDeadLettered(id, runs);
             } else {
                 long runLength = range.expiringWith(id);
-                removeFromRange(id, runLength, runs);
+                removeFromRange(id, runLength, OutcomeKind.EXPIRED, runs);
                 counters.expired += runLength;
             }
             expired++;
@@ -421,20 +432,42 @@ final class QueueData {
     }
 
     /** Permanently removes the message, by an ack of its latest delivery or for another reason. */
-    void remove(TrackedMessage message, boolean acknowledged, ChangeRuns runs) {
+    void remove(TrackedMessage message, OutcomeKind outcome, boolean acknowledged, ChangeRuns runs) {
         tracked.remove(message);
-        onRemoved(message, acknowledged, runs);
+        onRemoved(message, outcome, acknowledged, runs);
     }
 
     /** Permanently removes a message that was not processed, and counts it as purged. */
     void purge(TrackedMessage message, ChangeRuns runs) {
         counters.purged++;
-        remove(message, false, runs);
+        remove(message, OutcomeKind.CANCELLED, false, runs);
     }
 
-    private void onRemoved(TrackedMessage message, boolean acknowledged, ChangeRuns runs) {
+    private void onRemoved(TrackedMessage message, OutcomeKind outcome, boolean acknowledged, ChangeRuns runs) {
         settled.onRemoved(uid, message, acknowledged);
         bodies.release(message, runs);
+        recordOutcome(message.id, 1, outcome, runs);
+    }
+
+    /** Returns the outcomes while the queue has the setting; otherwise null. */
+    @Nullable
+    OutcomeTable keptOutcomes() {
+        return outcomes == null || setting(Setting.KEEP_OUTCOMES) == 0 ? null : outcomes;
+    }
+
+    private void recordOutcome(long id, long count, OutcomeKind outcome, ChangeRuns runs) {
+        OutcomeTable kept = keptOutcomes();
+        if (kept != null) {
+            kept.add(id, count, outcome, runs.time);
+            runs.ended(name, id, id + count);
+        }
+    }
+
+    void onDeadLettered(long id, ChangeRuns runs) {
+        counters.deadLettered++;
+        if (outcomes != null) {
+            runs.ended(name, id, id + 1);
+        }
     }
 
     /** Whether the message was removed by an ack of this delivery. */
@@ -458,7 +491,7 @@ final class QueueData {
     boolean deleteFromRange(long id, ChangeRuns runs) {
         boolean present = range.has(id);
         if (present) {
-            removeFromRange(id, 1, runs);
+            removeFromRange(id, 1, OutcomeKind.CANCELLED, runs);
         }
         return present;
     }
@@ -473,7 +506,7 @@ final class QueueData {
         MessageTable waiting = tracked.purge();
         long count = range.count() + waiting.size();
         for (int steps = 0; steps < limit && !range.isEmpty(); steps++) {
-            removeFromRange(range.firstId(), range.consecutiveAtHead(), batch.runs);
+            removeFromRange(range.firstId(), range.consecutiveAtHead(), OutcomeKind.CANCELLED, batch.runs);
         }
         var removed = new PurgedMessages(waiting, range.removeAll(), bodies.removeMoved());
         if (!removed.isEmpty()) {
@@ -481,6 +514,9 @@ final class QueueData {
             releasePurged(limit, batch.runs);
         }
         counters.purged += count;
+        if (outcomes != null && isReleasingPurged()) {
+            batch.runs.ended(name, 0, nextId());
+        }
         returnable.onPurged(rules.has(Rule.PURGES_TAKEN_MESSAGES) ? range.firstId() : 0, tracked.deadIds());
         batch.queues.recentTakes.drop(uid);
         if (rules.has(Rule.PURGES_FIFO_KEYS) && settings.isFifo()) {
@@ -497,7 +533,8 @@ final class QueueData {
     int releasePurged(int limit, ChangeRuns runs) {
         int steps = 0;
         while (steps < limit && !purges.isEmpty()) {
-            steps += purges.get(0).release(limit - steps, message -> onReleased(message, runs), bodies, runs);
+            IdRuns.Visitor onRun = (from, to) -> recordOutcome(from, to - from, OutcomeKind.CANCELLED, runs);
+            steps += purges.get(0).release(limit - steps, message -> onReleased(message, runs), onRun, bodies, runs);
             if (purges.get(0).isEmpty()) {
                 purges.remove(0);
             }
@@ -506,7 +543,7 @@ final class QueueData {
     }
 
     private void onReleased(TrackedMessage purged, ChangeRuns runs) {
-        onRemoved(purged, false, runs);
+        onRemoved(purged, OutcomeKind.CANCELLED, false, runs);
         if (purged.tenant != Tenants.NONE) {
             tracked.useTenants().forgetIfUnused(purged.tenant);
         }
@@ -541,7 +578,7 @@ final class QueueData {
         labelBytes = QueueMetadata.heapBytes(changed.labels());
     }
 
-    /** Returns the heap bytes that grow with this queue's content, except for its idempotency keys. Not replicated. */
+    /** Returns the heap bytes that grow with this queue's content, except for its keys and outcomes. Not replicated. */
     long heapBytes() {
         long bytes = tracked.heapBytes()
                 + range.heapBytes()
@@ -601,7 +638,8 @@ final class QueueData {
                 settings,
                 metadata,
                 redrives.progress(),
-                topicStats());
+                topicStats(),
+                outcomes == null ? OutcomeStats.NONE : outcomes.stats());
     }
 
     TopicStats topicStats() {

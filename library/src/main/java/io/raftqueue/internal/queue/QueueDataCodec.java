@@ -47,6 +47,7 @@ final class QueueDataCodec {
         if (level >= CommandCodec.LEVEL_9) {
             TopicRules.write(queue, image.out());
             TenantRules.write(queue, image);
+            OutcomeRules.write(queue, image);
         }
     }
 
@@ -106,6 +107,7 @@ final class QueueDataCodec {
         if (level >= CommandCodec.LEVEL_9) {
             TopicRules.read(queue, in);
             TenantRules.read(queue, in);
+            OutcomeRules.read(queue, in);
         }
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");

@@ -2,11 +2,13 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.packed.Image;
@@ -217,6 +219,7 @@ public final class QueueState {
         }
         members.clear();
         members.addAll(incarnations);
+        queues.outcomeBudget.retainMembers(incarnations);
     }
 
     /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */
@@ -306,6 +309,15 @@ public final class QueueState {
         return found == null ? List.of() : TenantRules.largest(found, limit);
     }
 
+    /** Returns what has become of a message. */
+    public StoredOutcome outcome(OutcomeLookup lookup) {
+        return OutcomeRules.find(lookup, queues, time);
+    }
+
+    public OutcomeBudget outcomeBudget() {
+        return queues.outcomeBudget;
+    }
+
     /** Whether a queue has messages that a rate limit would allow after an entry at the given time. */
     public boolean awaitsRefill(long clusterTime) {
         return queues.awaitsRefill(clusterTime);
@@ -321,8 +333,8 @@ public final class QueueState {
     }
 
     /**
-     * Returns a queue with a lease, delay or TTL that is due by the given time, or with an unfinished purge, or null. The
-     * next batch processes it.
+     * Returns a queue with a lease, delay, TTL or outcome that is due by the given time, with an unfinished purge or with
+     * too many outcomes, or null. The next batch processes it.
      */
     public @Nullable String findDueQueue(long clusterTime) {
         QueueData due = queues.findDueQueue(clusterTime);

@@ -87,6 +87,7 @@ final class Queues {
     ClientSessions clients = new ClientSessions();
 
     final BucketBudget bucketBudget = new BucketBudget();
+    final OutcomeBudget outcomeBudget = new OutcomeBudget();
 
     private SendRules sends = new SendRules(this);
 
@@ -121,6 +122,10 @@ final class Queues {
 
     Rules rules() {
         return rules;
+    }
+
+    SendRules sends() {
+        return sends;
     }
 
     /** Switches to the rules of a higher level. */
@@ -200,7 +205,7 @@ final class Queues {
     /** Applies a batch, and returns the results of its commands in order. */
     List<Result> apply(long index, long time, CommandBatch batch, Changes changes) {
         List<Result> results = new ArrayList<>(batch.commands().size());
-        ChangeRuns runs = new ChangeRuns(changes, index);
+        ChangeRuns runs = new ChangeRuns(changes, index, time);
         LongSupplier uids = () -> nextUid++;
         var deliveries = new DeliveryRules(index, time, batch.node(), uids, runs, this::deadLetterCount, rules);
         var context = new BatchContext(this, sends, deliveries, runs, uids, time, batch.node());
@@ -211,6 +216,7 @@ final class Queues {
             results.add(CommandRules.apply(command, context));
             context.slot += command.bodies();
         }
+        outcomeBudget.enforce(this, runs);
         runs.flush();
         publishStats(changes);
         return results;
@@ -258,7 +264,7 @@ final class Queues {
     /** See {@link QueueState#findDueQueue}. */
     @Nullable
     QueueData findDueQueue(long time) {
-        return byDue.isEmpty() || byDue.first().indexedDue > time ? null : byDue.first();
+        return byDue.isEmpty() || byDue.first().indexedDue > time ? outcomeBudget.excessive() : byDue.first();
     }
 
     /** See {@link QueueState#findQueueWithExpiredKeys}. */
@@ -330,6 +336,7 @@ final class Queues {
         } else {
             redriving.put(queue.name(), queue);
         }
+        outcomeBudget.reindex(queue);
         long bytes = queue.heapBytes();
         indexedBytes += bytes - queue.indexedBytes;
         queue.indexedBytes = bytes;
@@ -378,6 +385,9 @@ final class Queues {
         if (level >= CommandCodec.LEVEL_7) {
             sends.recent.write(image);
         }
+        if (level >= CommandCodec.LEVEL_9) {
+            outcomeBudget.write(out);
+        }
         out.putVarint(byName.size());
         byName.values().forEach(queue -> QueueDataCodec.write(queue, image, level));
     }
@@ -407,6 +417,9 @@ final class Queues {
         }
         if (level >= CommandCodec.LEVEL_7) {
             queues.sends.recent.read(in, queues.rules.limits().maxRecentSends());
+        }
+        if (level >= CommandCodec.LEVEL_9) {
+            queues.outcomeBudget.read(in);
         }
         int count = in.getCount(0, queues.maxQueues, 10, "number of queues");
         String previous = "";
@@ -467,6 +480,7 @@ final class Queues {
         moveSources.remove(queue.name());
         redriving.remove(queue.name());
         indexedBytes -= queue.indexedBytes;
+        outcomeBudget.remove(queue);
         touched.remove(queue);
         sends.keys.drop(queue);
         settled.drop(queue.uid());

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Rewritten;
@@ -34,7 +33,7 @@ final class RedriveRules {
             if (!isUnchanged(message, item)) {
                 break;
             }
-            if (!move(queue, Objects.requireNonNull(to), item, batch.slot + i, batch)) {
+            if (!move(queue, Objects.requireNonNull(to), to, item, batch.slot + i, batch)) {
                 return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
             }
             moved++;
@@ -69,14 +68,19 @@ final class RedriveRules {
         return message.bodyQueue() == read.bodyQueue() && message.body() == read.body();
     }
 
-    /** Moves a message that is not leased. Returns false, and changes nothing, if the target has no capacity for it. */
-    static boolean move(QueueData source, QueueData target, Rewritten message, int slot, BatchContext batch) {
+    /**
+     * Moves a message that is not leased. Returns false, and changes nothing, if the target has no capacity for it.
+     *
+     * @param origin see {@link OutcomeRules#removeMoved}
+     */
+    static boolean move(
+            QueueData source, QueueData target, QueueData origin, Rewritten message, int slot, BatchContext batch) {
         if (!target.hasCapacityFor(1, message.content().size())) {
             return false;
         }
         batch.queues.touched.add(target);
         target.addMoved(message.content(), message.content().priority(), slot, batch);
-        batch.deliveries.delete(source, new DeliveryCommand.Delete(source.name(), message.id()));
+        OutcomeRules.removeMoved(source, message.id(), target, origin, batch);
         return true;
     }
 }

@@ -5,8 +5,8 @@ import io.raftqueue.internal.wire.WireReader;
 import java.util.function.LongSupplier;
 
 /**
- * The bodies of one queue that were written after the original send: returned messages, error texts and rewritten
- * bodies. The log stores them under a separate uid, numbered from 1.
+ * The bodies of one queue that were written after the original send: returned messages, error texts, results and
+ * rewritten bodies. The log stores them under a separate uid, numbered from 1.
  */
 final class SecondaryBodies {
     /** Its uid is 0 until the first body is added. */

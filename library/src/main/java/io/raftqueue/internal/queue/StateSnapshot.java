@@ -38,6 +38,7 @@ import java.util.function.IntFunction;
  * taken (5)  metadata of recently taken messages: see {@link RecentTakes#write}
  * clients (6) client sessions: see {@link ClientSessions#write}
  * sends (7)  recent sends with a retry id, in the format of the keys of one queue
+ * budget (9) for outcomes: see {@link OutcomeBudget#write}
  * queues     varint count, then each, ascending by name:
  *              string name, varint uid, first id of the range, taken, purged, refused, maxMessages, maxBytes
  *              varint number of buckets; if any: byte log2 of the bucket size, or (5) 1 if the first is partial, else 0;
@@ -60,6 +61,7 @@ import java.util.function.IntFunction;
  *              (8) varint entry of the last requeue; the redrives: see {@link RedriveTasks#write}
  *              (9) flag: a message was leased; the subscriptions: see {@link io.raftqueue.internal.command.TopicStats#write}
  *              (9) flag; if it is set: {@link Tenants#write}
+ *              (9) flag; if it is set: {@link OutcomeTable#write}
  * </pre>
  */
 final class StateSnapshot {

@@ -6,7 +6,9 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.text.ConsumerName;
@@ -151,6 +153,34 @@ public sealed interface ClientRequest {
         @Override
         public void write(WireWriter out, int version) {
             out.putByte(15).putString(queue);
+        }
+    }
+
+    /**
+     * Reads outcomes after a read barrier. They are the only result of the response, which has their bodies up to a limit in
+     * bytes. Needs format level 9.
+     *
+     * @param waitMillis unless it is 0, the server long-polls until one of the messages is not pending
+     */
+    record GetOutcomes(List<OutcomeLookup> lookups, long waitMillis) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(16).putVarint(lookups.size());
+            lookups.forEach(lookup -> lookup.write(out));
+            out.putVarint(waitMillis);
+        }
+
+        private static GetOutcomes read(WireReader in) {
+            List<OutcomeLookup> lookups = new ArrayList<>();
+            for (int left = in.getCount(1, StoredOutcome.MAX_PER_REQUEST, 4, "number of lookups"); left > 0; left--) {
+                lookups.add(OutcomeLookup.read(in));
+            }
+            return new GetOutcomes(lookups, in.getNumber("time to wait"));
         }
     }
 
@@ -447,6 +477,7 @@ public sealed interface ClientRequest {
             case 13 -> new GetRedrives(queue(in));
             case 14 -> new GetTenants(queue(in), (int) in.getVarint(0, TenantStats.MAX_LISTED, "limit"));
             case 15 -> new GetSubscribers(queue(in));
+            case 16 -> GetOutcomes.read(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

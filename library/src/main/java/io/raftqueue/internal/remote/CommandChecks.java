@@ -58,7 +58,11 @@ public final class CommandChecks {
         for (int i = 0; i < command.bodies(); i++) {
             int size = command.body(i).size();
             all += size;
-            if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
+            if (size > options.maxMessageBytes() && i >= command.unwrap().bodies()) {
+                throw new MessageTooLargeException("nothing was acknowledged in queue " + command.queue()
+                        + ": a result has " + size + " bytes, more than the " + options.maxMessageBytes()
+                        + " that the server accepts; return a reference, or raise its limit");
+            } else if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
                 throw new MessageTooLargeException("nothing was sent to queue " + command.queue() + ": "
                         + (size > options.maxMessageBytes()
                                 ? "message " + (i + 1) + " has " + size + " bytes, more than the "

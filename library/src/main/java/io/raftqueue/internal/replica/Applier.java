@@ -154,6 +154,7 @@ final class Applier {
         }
         core.headerSizes.onApplying(batch);
         Outcome outcome = state.apply(entry.index(), entry.time(), batch, core.stateWatcher);
+        core.stateWatcher.outcomes.wake(state);
         if (outcome instanceof Outcome.Fenced || outcome instanceof Outcome.Gap) {
             core.forwarded.forget(batch.node(), batch.epoch());
         }

@@ -3,7 +3,9 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;
@@ -48,6 +50,15 @@ public interface ClusterMember {
     default boolean refusesLeases(ReplicatedQueueStats queue) {
         return false;
     }
+
+    /** Returns the outcomes of these messages as applied here. Needs no leader. */
+    CompletableFuture<List<StoredOutcome>> outcomes(List<OutcomeLookup> lookups);
+
+    /**
+     * Like {@link #outcomes}, but completes only when one of them is not pending. The caller ends the wait by completing the
+     * future, and must do so at its deadline and when the node stops.
+     */
+    CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups);
 
     /** Returns the record of the messages that remote clients took, or null if this member keeps none. */
     default @Nullable TakeLedger takeLedger() {

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest command of one kind that the leader submits by itself, like any other. Its failure is not reported: the
+ * The latest command of one kind that a member submits by itself, like any other. Its failure is not reported: the
  * reason for it remains, so a later tick submits another. Owned by the Raft thread.
  */
 final class OwnCommand {

@@ -89,6 +89,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     private final ClockSteps clockSteps = new ClockSteps(this);
     final RestoreMarker restoreMarker;
     final DueDeliveries deliveries = new DueDeliveries(this);
+    private final OutcomeLimit outcomeLimit = new OutcomeLimit(this);
     private long readyFrom;
     private boolean leaderChanged;
     private final List<Member> needSnapshot = new ArrayList<>();
@@ -225,6 +226,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         wallClock.tick(now);
         clockSteps.tick(now);
         deliveries.tick(now);
+        outcomeLimit.tick(now);
         transfers.tick(now);
         snapshots.tick(now);
         disk.tick(now);

@@ -7,11 +7,14 @@ import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.backend.QueueBackend.Messages;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.consensus.Configuration;
@@ -100,9 +103,13 @@ public final class ReplicaFacade {
         return core.heap.refusesSends(queue);
     }
 
-    /** See {@code HeapCapacity.restrict}. */
+    /**
+     * Returns the command to submit in place of this one: see {@code HeapCapacity.restrict}. On a nearly full disk an ack goes
+     * without its results, which could use up the space that draining needs.
+     */
     public Command restrict(Command command) {
-        return core.heap.restrict(command, this::queueStats);
+        Command restricted = core.heap.restrict(command, this::queueStats);
+        return status.view().storageFull() ? AckWithResults.withoutResults(restricted) : restricted;
     }
 
     public boolean refusesLeases(String queue) {
@@ -178,6 +185,14 @@ public final class ReplicaFacade {
                 .map(tenant ->
                         core.heap.refusesSends(queue, tenant.name()) ? tenant.at(TenantStats.AT_HEAP_LIMIT) : tenant)
                 .toList();
+    }
+
+    public List<StoredOutcome> outcomes(List<OutcomeLookup> lookups) {
+        return lookups.stream().map(core.state()::outcome).toList();
+    }
+
+    public void awaitOutcomes(List<OutcomeLookup> lookups, CompletableFuture<List<StoredOutcome>> caller) {
+        core.stateWatcher.outcomes.add(lookups, caller, core.state());
     }
 
     private Messages describe(String queue, List<StoredMessage> messages) {

@@ -6,6 +6,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.replica.call.OutcomeWatches;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +24,8 @@ final class StateWatcher extends BodyIndexUpdater {
     final HeaderSizes headerSizes =
             new HeaderSizes(table::get, MemoryLimits.ofThisProcess().heap());
 
+    final OutcomeWatches outcomes = new OutcomeWatches();
+
     private volatile long secret;
 
     StateWatcher(SegmentedLog log, ReplicaEvents events, TakeLedger takes) {
@@ -35,9 +38,15 @@ final class StateWatcher extends BodyIndexUpdater {
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
         table.remove(queue);
+        outcomes.onDeleted(queue);
         headerSizes.onDeleted(queue);
         takes.onQueueDeleted(queueUid);
         events.queuesChanged();
+    }
+
+    @Override
+    public void ended(String queue, long fromId, long toId) {
+        outcomes.onEnded(queue, fromId, toId);
     }
 
     @Override
@@ -73,6 +82,8 @@ final class StateWatcher extends BodyIndexUpdater {
         secret = state.secret();
         List<ReplicatedQueueStats> all = state.allStats();
         takes.reset(all);
+        outcomes.onReplaced();
+        outcomes.wake(state);
         all.forEach(table::put);
         Set<String> names = all.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet());
         table.all().stream()

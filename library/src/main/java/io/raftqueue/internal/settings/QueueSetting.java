@@ -139,7 +139,12 @@ public record QueueSetting(
                     "fairReceives",
                     Setting.FAIR_RECEIVES,
                     Kind.FLAG,
-                    "An SQS send to a standard queue takes MessageGroupId as its tenant."));
+                    "An SQS send to a standard queue takes MessageGroupId as its tenant."),
+            of(
+                    "keepOutcomes",
+                    Setting.KEEP_OUTCOMES,
+                    Kind.TIME,
+                    "How long the outcome and result of a finished message are remembered. 0 means not at all."));
 
     private static final int MAX_QUOTE_LENGTH = 60;
 

@@ -17,16 +17,19 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.replica.call.OutcomeWatches;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
@@ -70,6 +73,7 @@ public class InMemoryReplica implements Replica {
     private final Map<String, ReplicatedQueueStats> stats = new ConcurrentHashMap<>();
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
     private final Queue<Held> held = new ArrayDeque<>();
+    private final OutcomeWatches watches = new OutcomeWatches();
     private volatile Predicate<Command> holding = command -> false;
     private volatile CompletableFuture<Void> reads = CompletableFuture.completedFuture(null);
     private volatile @Nullable Throwable failure;
@@ -105,6 +109,11 @@ public class InMemoryReplica implements Replica {
 
     /** The number of commands rejected because the disk is full. */
     final AtomicInteger rejectedAsFull = new AtomicInteger();
+
+    /** The number of waits for outcomes that have not ended, and of their messages. */
+    final AtomicInteger outcomeWaits = new AtomicInteger();
+
+    final AtomicInteger watchedMessages = new AtomicInteger();
 
     /** The number of read barriers requested. */
     public final AtomicInteger barriers = new AtomicInteger();
@@ -333,6 +342,12 @@ public class InMemoryReplica implements Replica {
             @Override
             public void queueDropped(long queueUid, String queue) {
                 stats.remove(queue);
+                watches.onDeleted(queue);
+            }
+
+            @Override
+            public void ended(String queue, long fromId, long toId) {
+                watches.onEnded(queue, fromId, toId);
             }
 
             @Override
@@ -342,6 +357,7 @@ public class InMemoryReplica implements Replica {
                 }
             }
         });
+        watches.wake(state);
         if (stats.size() != before) {
             options.listeners().forEach(NodeListener::queuesChanged);
         }
@@ -384,6 +400,27 @@ public class InMemoryReplica implements Replica {
     @Override
     public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
         return readBarrier(deadlineNanos).thenApplyAsync(upToDate -> state.tenants(queue, limit), engine);
+    }
+
+    @Override
+    public CompletableFuture<List<StoredOutcome>> outcomes(List<OutcomeLookup> lookups) {
+        return CompletableFuture.supplyAsync(
+                () -> lookups.stream().map(state::outcome).toList(), engine);
+    }
+
+    @Override
+    public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
+        var caller = new CompletableFuture<List<StoredOutcome>>();
+        engine.execute(() -> {
+            watches.add(lookups, caller, state);
+            watchedMessages.addAndGet(lookups.size());
+            outcomeWaits.incrementAndGet();
+            var unused = caller.whenComplete((outcomes, failure) -> {
+                watchedMessages.addAndGet(-lookups.size());
+                outcomeWaits.decrementAndGet();
+            });
+        });
+        return caller;
     }
 
     private CompletableFuture<Messages> list(String queue, Supplier<List<StoredMessage>> lookup) {

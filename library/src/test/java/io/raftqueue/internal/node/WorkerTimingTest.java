@@ -21,6 +21,7 @@ import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -144,6 +145,15 @@ class WorkerTimingTest {
         outlastLease(SendOptions.none(), delivery -> {});
 
         assertThat(acked()).isEqualTo(1);
+    }
+
+    @Test
+    void aSuccessAfterMaxRunKeepsItsResult() throws Exception {
+        queue.changeSettings(Map.of("keepOutcomes", "1d"));
+        long id = outlastLease(SendOptions.none(), delivery -> delivery.setResult("late"))
+                .id();
+
+        assertThat(queue.outcome(id).result(String.class)).isEqualTo("late");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -10,8 +11,11 @@ import io.raftqueue.internal.command.ConfigureOptions.Precondition;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Redrive;
@@ -25,6 +29,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Subscriber;
@@ -55,6 +60,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -124,6 +130,11 @@ final class StateScript implements Changes {
                 orNone(state.tenants(arguments.get(0), Integer.parseInt(arguments.get(1))).stream()
                         .map(StateScript::tenant));
             case "topic" -> topic(arguments.get(0));
+            case "outcome" -> orNone(arguments.stream().skip(1).map(word -> outcome(arguments.get(0), word)));
+            case "outcomes" -> {
+                OutcomeStats outcomes = state.stats(arguments.get(0)).outcomes();
+                yield "kept " + outcomes.kept() + ", forgotten " + outcomes.forgotten();
+            }
             case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
             case "details" -> details(arguments.get(0));
@@ -158,6 +169,29 @@ final class StateScript implements Changes {
                 + (tenant.isAt(TenantStats.AT_MAX_LEASED) ? " at max leased" : "")
                 + (tenant.isAt(TenantStats.AT_RATE_LIMIT) ? " at rate limit" : "")
                 + (tenant.isAt(TenantStats.AT_MAX_MESSAGES) ? " full" : "");
+    }
+
+    /** @param word an id, or :KEY */
+    private String outcome(String queue, String word) {
+        StoredOutcome outcome = state.outcome(
+                word.startsWith(":")
+                        ? OutcomeLookup.byKey(queue, word.substring(1))
+                        : new OutcomeLookup(queue, Long.parseLong(word)));
+        return outcome.kind().name().toLowerCase(Locale.ROOT)
+                + (outcome.hasBody() ? " " + payload(outcome.bodyQueue(), outcome.body()) : "")
+                + (outcome.movedTo() == null ? "" : " now " + outcome.movedTo() + " " + outcome.movedId());
+    }
+
+    private Command withResults(List<String> texts, Command ack) {
+        List<Integer> positions = IntStream.range(0, texts.size())
+                .filter(i -> !texts.get(i).equals("-"))
+                .boxed()
+                .toList();
+        var command = new AckWithResults(
+                (DeliveryCommand.SettleCommand) ack,
+                positions,
+                positions.stream().map(texts::get).map(this::message).toList());
+        return texts.contains("!") ? AckWithResults.withoutResults(command) : command;
     }
 
     private String topic(String name) {
@@ -348,6 +382,8 @@ final class StateScript implements Changes {
                         1_000 * Long.parseLong(words[3]),
                         Long.parseLong(words[4]));
             case "pass" -> new DeliveryCommand.PassTime(queue);
+            case "results" -> withResults(List.of(words[1].split(",")), command(line.split(" +", 3)[2]));
+            case "limit" -> new LimitOutcomes(queue, Long.parseLong(words[2]));
             case "client" ->
                 new ClientCommand(
                         Long.parseLong(words[1]),

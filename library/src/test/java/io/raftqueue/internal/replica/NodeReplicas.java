@@ -6,10 +6,12 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.lifecycle.Supervisor;
@@ -187,6 +189,17 @@ public final class NodeReplicas implements AutoCloseable {
             return readBarrier(deadlineNanos)
                     .thenCompose(upToDate ->
                             call(caller -> caller.complete(member.core.state().tenants(queue, limit))));
+        }
+
+        @Override
+        public CompletableFuture<List<StoredOutcome>> outcomes(List<OutcomeLookup> lookups) {
+            return call(caller -> caller.complete(
+                    lookups.stream().map(member.core.state()::outcome).toList()));
+        }
+
+        @Override
+        public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
+            return call(caller -> member.core.stateWatcher.outcomes.add(lookups, caller, member.core.state()));
         }
 
         private CompletableFuture<Messages> list(String queue, Function<QueueState, List<StoredMessage>> lookup) {

@@ -75,6 +75,7 @@ final class OptionProbes {
             case "tenantMaxMessages" -> new Probe(TENANT, Map.of(row, "1"), false, message -> message.capacity(TENANT));
             // It concerns only sends over SQS: a tenant from elsewhere must stay as it is.
             case "fairReceives" -> new Probe(TENANT, Map.of(row, "true"), false, Arrived::tenant);
+            case "keepOutcomes" -> setting(Map.of(row, "5h"), Arrived::outcome);
             default -> throw new AssertionError("add a probe for " + row);
         };
     }
@@ -155,6 +156,12 @@ final class OptionProbes {
                 return "kept";
             }
             return status() == null ? "replaced" : "beside";
+        }
+
+        String outcome() {
+            return queue.settings().get("keepOutcomes").equals("5h")
+                    ? queue.outcome(id).state().name().toLowerCase(Locale.ROOT)
+                    : "off";
         }
 
         String state() {

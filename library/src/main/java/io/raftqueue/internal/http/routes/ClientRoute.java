@@ -50,7 +50,9 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
     private CompletableFuture<Response> respond(Call call, ClientEndpoint service) {
         ClientRequest.Envelope envelope = ClientRequest.decode(call.takeBody());
         ClientRequest request = envelope.request();
-        boolean longPoll = request instanceof ClientRequest.Await || request instanceof ClientRequest.AwaitLease;
+        boolean longPoll = request instanceof ClientRequest.Await
+                || request instanceof ClientRequest.AwaitLease
+                || request.waitMillis() > 0;
         if (longPoll) {
             call.markLongPoll();
         }
@@ -88,6 +90,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
     private static boolean isLookup(ClientRequest request) {
         return request instanceof ClientRequest.Browse
                 || request instanceof ClientRequest.Select
+                || request instanceof ClientRequest.GetOutcomes
                 || request instanceof ClientRequest.Read;
     }
 

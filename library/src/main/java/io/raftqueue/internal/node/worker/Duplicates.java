@@ -53,6 +53,7 @@ final class Duplicates<M extends HeldMessage> {
             if (duplicate != null) {
                 int index = acked ? current.indexOf(message) : -1;
                 if (index >= 0) {
+                    duplicate.messages.get(0).adoptResultOf(message);
                     current.set(index, duplicate.messages.get(0));
                 } else {
                     givenUp.addAll(duplicate.messages);

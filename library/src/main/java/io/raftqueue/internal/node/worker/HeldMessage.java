@@ -57,6 +57,14 @@ public interface HeldMessage {
     /** Whether something may be waiting for its ack: the next message of its group, or a sender to a bounded queue. */
     boolean isAckUrgent();
 
+    /** The size of the result that its handler has set, in bytes. */
+    default long resultBytes() {
+        return 0;
+    }
+
+    /** Takes over the result of an earlier delivery of its message, in whose place it is acknowledged. */
+    default void adoptResultOf(HeldMessage earlier) {}
+
     /** Whether its cluster supports a release with a delay. An older one makes the message ready at once. */
     default boolean canBeDeferred() {
         return true;

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.DeliveryCommand;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -55,6 +56,7 @@ final class Settlements<M extends HeldMessage> {
     private final Set<Command<M>> inFlight = new LinkedHashSet<>();
     private final Deque<Command<M>> retries = new ArrayDeque<>();
     private List<M> gatheredAcks = new ArrayList<>();
+    private long gatheredResultBytes;
     private final Deadline ackInterval = new Deadline();
     private int messages;
     private int returns;
@@ -65,9 +67,15 @@ final class Settlements<M extends HeldMessage> {
 
     /** Holds back an ack until {@link #flush}. The messages stay in one command, because a batch is acked atomically. */
     void gatherAck(List<M> batch, long now) {
-        if (!gatheredAcks.isEmpty() && !fits(gatheredAcks, batch.get(0), batch.size())) {
+        long resultBytes = 0;
+        for (int i = 0; i < batch.size(); i++) {
+            resultBytes += batch.get(i).resultBytes();
+        }
+        boolean tooLarge = gatheredResultBytes + resultBytes > AckWithResults.PREFERRED_BYTES;
+        if (!gatheredAcks.isEmpty() && (tooLarge || !fits(gatheredAcks, batch.get(0), batch.size()))) {
             flush(now);
         }
+        gatheredResultBytes += resultBytes;
         for (int i = 0; i < batch.size(); i++) {
             gatheredAcks.add(batch.get(i));
         }
@@ -100,6 +108,7 @@ final class Settlements<M extends HeldMessage> {
         if (!gatheredAcks.isEmpty()) {
             send(new Command<>(gatheredAcks, Settlement.ack()), now);
             gatheredAcks = new ArrayList<>();
+            gatheredResultBytes = 0;
             ackInterval.setNoLaterThan(now + ACK_INTERVAL_NANOS);
         }
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote.client;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
@@ -38,6 +39,8 @@ final class ClusterEpochs {
     static Command untag(Command command, int epoch) {
         if (command instanceof DeliveryCommand.Ack ack) {
             return new DeliveryCommand.Ack(ack.queue(), untag(ack.queueUid(), epoch), ack.deliveries());
+        } else if (command instanceof AckWithResults results) {
+            return results.withAck(ack -> untag(ack, epoch));
         } else if (command instanceof DeliveryCommand.Nack nack) {
             return new DeliveryCommand.Nack(
                     nack.queue(),

@@ -38,7 +38,8 @@ final class CommandCall extends OpenCall<Result> {
 
     private CommandCall(
             Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline, long now) {
-        super(new CallFuture<>(), late, size, command.bodies() > 0 ? size : 0, true, deadline, now);
+        // Results do not count, because they must not cause the rejection of their acks.
+        super(new CallFuture<>(), late, size, command.unwrap().bodies() > 0 ? size : 0, true, deadline, now);
         this.command = command;
         this.responseBytes = responseBytes;
     }

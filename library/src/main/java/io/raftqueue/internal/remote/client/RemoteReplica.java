@@ -8,15 +8,19 @@ import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
+import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.OutcomeKind;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
@@ -55,7 +59,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The backend of a client, which reaches the cluster through its servers. */
-public final class RemoteReplica implements ClientBackend {
+public final class RemoteReplica implements ClientBackend, OutcomeSource {
     private static final long TICK_MILLIS = 20;
     private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
@@ -155,7 +159,9 @@ public final class RemoteReplica implements ClientBackend {
                 new RequestSender(servers, lifecycle, supervisor, threads, this::onFetchResponse),
                 new ReadBarrierBatcher(servers, this::onResponse),
                 waitingLeases,
-                watcher);
+                watcher,
+                new OutcomePolls(servers, lifecycle, timer, 0),
+                new OutcomePolls(servers, lifecycle, timer, QueueWatcher.POLL_MILLIS));
     }
 
     private List<Future<?>> schedulePeriodicTasks() {
@@ -198,7 +204,7 @@ public final class RemoteReplica implements ClientBackend {
     private void probe() {
         requests.watcher().queues().forEach(this::refresh);
         requests.waitingLeases().queues().forEach(this::refresh);
-        if (clock.nanoTime() - healthWantedUntil < 0) {
+        if (clock.nanoTime() - healthWantedUntil < 0 || !requests.outcomeWaits().isIdle()) {
             checkHealth();
         }
     }
@@ -283,7 +289,7 @@ public final class RemoteReplica implements ClientBackend {
             if (!sender.add(call)) {
                 call.reject(lifecycle.isStopped() ? closedException() : recoveryException());
             }
-        } else if (call.command instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
+        } else if (call.command.unwrap() instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
             // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
             // this thread's sends too.
             boolean unused = sender.add(call);
@@ -471,6 +477,30 @@ public final class RemoteReplica implements ClientBackend {
                     .thenApply(reply -> items.apply(
                             Objects.requireNonNull(reply.response().results().get(0))));
         });
+    }
+
+    /** An older server could not decode the request, and none of its queues keeps outcomes. The barrier reveals the level. */
+    @Override
+    public CompletableFuture<Report> findOutcome(OutcomeLookup lookup, long deadlineNanos) {
+        if (level < CommandCodec.LEVEL_9) {
+            return readBarrier(deadlineNanos)
+                    .thenCompose(upToDate -> level < CommandCodec.LEVEL_9
+                            ? CompletableFuture.completedFuture(
+                                    new Report(new StoredOutcome(lookup.id(), OutcomeKind.NOT_KEPT), null))
+                            : findOutcome(lookup, deadlineNanos));
+        }
+        OpenCall<Report> call = OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime());
+        if (calls.admit(call) && call.begin()) {
+            requests.outcomeLookups().add(lookup, call.caller);
+        }
+        return call.caller;
+    }
+
+    @Override
+    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup) {
+        var caller = new CompletableFuture<Report>();
+        requests.outcomeWaits().add(lookup, caller);
+        return caller;
     }
 
     private CompletableFuture<Messages> list(String queue, ClientRequest request) {

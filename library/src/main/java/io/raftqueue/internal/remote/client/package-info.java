@@ -7,6 +7,7 @@
  *       {@code LaneRequest}s and numbers them with its {@code LaneSession}. {@code RequestSender} has the lock and the
  *       threads, and retries.
  *   <li>Waiting: {@code WaitingLeases} leases inside a long poll, and {@code QueueWatcher} waits for many queues at once.
+ *       {@code OutcomePolls} looks up, or waits for, the outcomes of many messages at once.
  *   <li>Reads: {@code ReadBarrierBatcher}, {@code QueueStatsCache} and {@code BodyCache}.
  *   <li>Transport: {@code Servers} fails over between each {@code Server}, and follows the leader.
  *       {@code ClusterBinding} and {@code ClusterEpochs} keep clusters apart.

@@ -51,6 +51,7 @@ public final class ClientService implements ClientEndpoint {
     private final Responses responses;
     private final ClientWrites writes;
     private final LongPolls longPolls;
+    private final OutcomeRequests outcomes;
 
     /**
      * Creates the service of one node.
@@ -71,6 +72,7 @@ public final class ClientService implements ClientEndpoint {
         var waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
+        this.outcomes = new OutcomeRequests(backend, member, responses, timer, readers);
     }
 
     @Override
@@ -151,6 +153,8 @@ public final class ClientService implements ClientEndpoint {
             return select(select, permissions);
         } else if (request instanceof ClientRequest.Read read) {
             return read(read, permissions);
+        } else if (request instanceof ClientRequest.GetOutcomes get) {
+            return outcomes.handle(get, permissions, endWait);
         } else if (request instanceof ClientRequest.GetRedrives get) {
             CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
             return backend.redrives(get.queue(), deadline(backend))

@@ -84,7 +84,7 @@ final class ClientWrites {
                         supported(permitted)));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
                     sentTo.add(command.queue());
-                } else if (command instanceof DeliveryCommand.Ack) {
+                } else if (command.unwrap() instanceof DeliveryCommand.Ack) {
                     acknowledged.add(command.queue());
                 } else if (CommandChecks.maxFetchMessages(command) > 0) {
                     acknowledged.remove(command.queue()); // it gets what the acks unblock

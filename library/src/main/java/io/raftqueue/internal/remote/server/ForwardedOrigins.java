@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.EncodedMessages;
@@ -34,6 +35,8 @@ record ForwardedOrigins(ClientPermissions permissions) {
                     send.mode());
         } else if (command instanceof SendingCommand.SendMany many) {
             return new SendingCommand.SendMany(queue, permitted(many.sends()));
+        } else if (command instanceof AckWithResults results) {
+            return results.withAck(this::permitted);
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return new SendingCommand.AckAndSend(queue, ack.queueUid(), ack.delivery(), permitted(ack.sends()));
         } else if (command instanceof DeliveryCommand.RequeueEdited edit) {

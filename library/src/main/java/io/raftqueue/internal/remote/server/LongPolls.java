@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Holds the requests of clients that wait for messages. Thread-safe and non-blocking. */
 final class LongPolls {
-    private static final long MAX_WAIT_MILLIS = 60_000;
+    static final long MAX_WAIT_MILLIS = 60_000;
 
     /**
      * A member that is cut off from the leader would keep a client waiting while others have messages, so it confirms

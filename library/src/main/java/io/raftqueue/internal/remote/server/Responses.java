@@ -85,9 +85,13 @@ final class Responses {
     }
 
     ProtocolResponse only(Result result) {
+        return only(result, List.of());
+    }
+
+    ProtocolResponse only(Result result, List<Body> bodies) {
         List<@Nullable Result> results = new ArrayList<>();
         results.add(result);
-        return build(0, 0, "", List.of(), results, Map.of(), List.of(), null);
+        return build(0, 0, "", List.of(), results, Map.of(), bodies, null);
     }
 
     ProtocolResponse browsed(Collection<String> queues, List<Body> bodies, QueueBackend.@Nullable Messages messages) {

@@ -7,6 +7,7 @@
  *       {@code RequestSequencer} restores the order of pipelined requests, and {@code PutBackVerifier} rejects forged
  *       put-backs.
  *   <li>{@code LongPolls} holds waiting requests, and {@code WaitingClients} wakes at most one per message.
+ *   <li>{@code OutcomeRequests} looks up outcomes, and waits for them.
  *   <li>{@code Responses} builds the responses.
  * </ul>
  *

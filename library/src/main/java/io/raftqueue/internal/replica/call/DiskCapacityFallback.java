@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * messages: commands that store nothing are applied, and the results of the others show that they were dropped.
  *
  * <p>Each command with messages is replaced by a purge of a queue that cannot exist, a no-op that every release can
- * read.
+ * read. An ack loses only its results.
  */
 public final class DiskCapacityFallback {
     private DiskCapacityFallback() {}
@@ -23,8 +24,10 @@ public final class DiskCapacityFallback {
     public static byte[] withoutMessages(byte[] batch) {
         CommandBatch original = CommandCodec.decode(batch);
         Command noOp = new Command.Purge("no-room-" + new UUID(original.epoch(), original.serial()));
-        List<Command> replaced =
-                original.commands().stream().map(c -> c.bodies() > 0 ? noOp : c).toList();
+        List<Command> replaced = original.commands().stream()
+                .map(AckWithResults::withoutResults)
+                .map(c -> c.bodies() > 0 ? noOp : c)
+                .toList();
         return CommandCodec.encode(
                 new CommandBatch(original.level(), original.node(), original.epoch(), original.serial(), replaced));
     }

@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
  * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
  *
  * <p>In-flight requests count together with the state, because they are about to become part of it.
+ *
+ * <p>Outcomes cause no rejection. They take what the rest of the state leaves: see {@link #outcomeLimit}.
  */
 public final class HeapCapacity implements AutoCloseable {
     private static final long MESSAGE_BYTES = Growth.MESSAGE_BYTES;
@@ -54,6 +56,9 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** A queue with less counts as empty. */
     private static final long MIN_LISTED_BYTES = 2_048;
+
+    /** The limit for outcomes changes in this many steps, because each change is a log entry. */
+    private static final int OUTCOME_STEPS = 8;
 
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -71,6 +76,7 @@ public final class HeapCapacity implements AutoCloseable {
     private final AtomicLong nextCollection;
     private final HeapShare state;
 
+    private final HeapShare outcomes;
     private final HeapShare inFlight;
 
     /** The bytes of completed requests, which may now be part of the state. */
@@ -96,6 +102,7 @@ public final class HeapCapacity implements AutoCloseable {
         this.nextCollection = new AtomicLong(nanoTime.getAsLong());
         this.limits = budget.limits();
         this.state = budget.share();
+        this.outcomes = budget.share();
         this.inFlight = budget.share();
     }
 
@@ -122,6 +129,7 @@ public final class HeapCapacity implements AutoCloseable {
         }
         usage = measured;
         state.add(charged(measured.total()) - state.used());
+        outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
         heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
@@ -140,7 +148,23 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
     public boolean hasRoomForCopies(long bytes) {
-        return bytes <= Math.max(limits.stateInShortHeap(), limits.stateWithReserve() - usage.total());
+        return bytes
+                <= Math.max(limits.stateInShortHeap(), limits.stateWithReserve() - usage.total() - outcomes.used());
+    }
+
+    /**
+     * Returns what this member can spare for outcomes: two thirds of what the other state leaves, because a row may be larger
+     * than it counts. In a heap that the application has filled, they stop growing.
+     *
+     * @param countedBytes what they count now
+     */
+    public long outcomeLimit(long countedBytes) {
+        long step = limits.outcomes() / OUTCOME_STEPS;
+        long steps = Math.min(OUTCOME_STEPS, (limits.stateWithReserve() - state.used()) / 3 * 2 / step);
+        if (countedBytes > limits.stateInShortHeap() && state.budget().isHeapShort()) {
+            steps = Math.min(steps, (countedBytes + step - 1) / step);
+        }
+        return Math.max(1, steps) * step;
     }
 
     /** Whether leases of this queue's untracked messages are rejected. Thread-safe. */
@@ -300,6 +324,7 @@ public final class HeapCapacity implements AutoCloseable {
     @Override
     public void close() {
         state.close();
+        outcomes.close();
         inFlight.close();
     }
 }

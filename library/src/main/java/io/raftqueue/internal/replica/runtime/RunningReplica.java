@@ -17,9 +17,11 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
@@ -426,6 +428,19 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public CompletableFuture<List<TenantStats>> largestTenants(String queue) {
         return read(() -> core.tenants(queue, LARGEST_TENANTS));
+    }
+
+    @Override
+    public CompletableFuture<List<StoredOutcome>> outcomes(List<OutcomeLookup> lookups) {
+        return read(() -> core.outcomes(lookups));
+    }
+
+    @Override
+    public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
+        var caller = new CompletableFuture<List<StoredOutcome>>();
+        stack.raft.execute(
+                () -> core.awaitOutcomes(lookups, caller), () -> caller.completeExceptionally(closedException()));
+        return caller;
     }
 
     @Override

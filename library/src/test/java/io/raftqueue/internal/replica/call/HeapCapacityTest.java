@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -60,6 +61,22 @@ class HeapCapacityTest {
             apply(new DeliveryCommand.PassTime("q"));
         }
         assertThat(isRejected(sendDelayed())).isFalse();
+    }
+
+    @Test
+    void outcomesTakeWhatTheOtherStateLeavesAndRejectNothing() {
+        assertThat(capacity.outcomeLimit(0)).isEqualTo(600_000 / 8);
+        retainedHeap = 520_000;
+        assertThat(capacity.outcomeLimit(30_000)).isEqualTo(600_000 / 16);
+        retainedHeap = 0;
+
+        for (String queue : List.of("q", "r", "s", "t")) {
+            fillWithDelayed(queue);
+        }
+        assertThat(capacity.outcomeLimit(0)).isEqualTo(600_000 / 64);
+        var ack = new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1)));
+        assertThat(isRejected(new AckWithResults(ack, List.of(0), List.of(GROUPED))))
+                .isFalse();
     }
 
     @Test

@@ -1,0 +1,22 @@
+package io.raftqueue.internal.backend;
+
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.StoredOutcome;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the outcomes of messages, on a member or through a client. Thread-safe. Callbacks must not block. */
+public interface OutcomeSource {
+    /** @param body the result or the error text, if the outcome has one */
+    record Report(StoredOutcome outcome, @Nullable MessageBody body) {}
+
+    /** Reads an outcome linearizably. */
+    CompletableFuture<Report> findOutcome(OutcomeLookup lookup, long deadlineNanos);
+
+    /**
+     * Waits for a message that {@link #findOutcome} has reported as pending. In rare races the report is still pending. The
+     * caller ends the wait by cancelling the future, and must do so at its deadline and when it closes.
+     */
+    CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup);
+}

@@ -1,0 +1,59 @@
+package io.raftqueue.internal.command;
+
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answer to an {@link OutcomeLookup}.
+ *
+ * @param id 0 if the key is unknown
+ * @param bodyQueue with {@code body}, the log location of its result or error text; 0 if it has none
+ * @param movedTo the queue that has stored the dead letter again; null if it has not moved, or that queue was deleted
+ * @param movedId its id there, or 0
+ */
+public record StoredOutcome(
+        long id,
+        OutcomeKind kind,
+        long bodyQueue,
+        long body,
+        @Nullable String movedTo,
+        long movedId) {
+    /** The most lookups in one request of a client. */
+    public static final int MAX_PER_REQUEST = 500;
+
+    public StoredOutcome(long id, OutcomeKind kind) {
+        this(id, kind, 0, 0, null, 0);
+    }
+
+    public boolean hasBody() {
+        return body > 0;
+    }
+
+    static void writeAll(List<StoredOutcome> outcomes, WireWriter out) {
+        out.putVarint(outcomes.size());
+        outcomes.forEach(outcome -> out.putVarint(outcome.id)
+                .putVarint(outcome.kind.number())
+                .putVarint(outcome.bodyQueue)
+                .putVarint(outcome.body)
+                .putString(Objects.requireNonNullElse(outcome.movedTo, ""))
+                .putVarint(outcome.movedId));
+    }
+
+    static List<StoredOutcome> readAll(WireReader in) {
+        List<StoredOutcome> outcomes = new ArrayList<>();
+        for (int left = in.getCount(0, MAX_PER_REQUEST, 6, "number of outcomes"); left > 0; left--) {
+            outcomes.add(new StoredOutcome(
+                    in.getNumber("id"),
+                    OutcomeKind.of((int) in.getVarint(0, OutcomeKind.FORWARDED.number(), "kind of an outcome")),
+                    in.getNumber("body queue"),
+                    in.getNumber("id of a body"),
+                    RedriveProgress.readOptional(in, "queue name"),
+                    in.getNumber("id of a successor")));
+        }
+        return outcomes;
+    }
+}

@@ -1,0 +1,45 @@
+package io.raftqueue.internal.member;
+
+import io.raftqueue.internal.backend.OutcomeSource;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.replica.runtime.Replica;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Finds outcomes in a member's own state and log.
+ *
+ * @param readers threads that may block on the disk
+ */
+record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSource {
+    @Override
+    public CompletableFuture<Report> findOutcome(OutcomeLookup lookup, long deadlineNanos) {
+        return replica.readBarrier(deadlineNanos)
+                .thenCompose(upToDate -> replica.outcomes(List.of(lookup)))
+                .thenCompose(found -> withBody(lookup, found.get(0)));
+    }
+
+    @Override
+    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup) {
+        CompletableFuture<List<StoredOutcome>> ended = replica.awaitOutcomes(List.of(lookup));
+        CompletableFuture<Report> report = ended.thenCompose(found -> withBody(lookup, found.get(0)));
+        Calls.whenDone(report, (done, failure) -> ended.cancel(false));
+        return report;
+    }
+
+    /** The body may have been rewritten or released since the lookup, which is then repeated. */
+    private CompletableFuture<Report> withBody(OutcomeLookup lookup, StoredOutcome outcome) {
+        if (!outcome.hasBody()) {
+            return CompletableFuture.completedFuture(new Report(outcome, null));
+        }
+        return CompletableFuture.supplyAsync(
+                        () -> new Report(outcome, replica.body(outcome.bodyQueue(), outcome.body())), readers)
+                .exceptionallyCompose(failure -> replica.outcomes(List.of(lookup))
+                        .thenCompose(now -> now.get(0).equals(outcome)
+                                ? CompletableFuture.failedFuture(failure)
+                                : withBody(lookup, now.get(0))));
+    }
+}

@@ -1,0 +1,119 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.MessageOutcome;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.OutcomeSource.Report;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.text.Causes;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The calls of one node or client that look up an outcome, or wait for it. A call reads linearizably, waits while the message
+ * is pending, and at its deadline reads once more. Thread-safe.
+ */
+final class OutcomeCalls {
+    /** How long the read at the deadline may take. After that the call ends with its first answer. */
+    private static final Duration LAST_READ_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final long RETRY_DELAY_MILLIS = 200;
+
+    private final ReplicatedNode node;
+
+    /** Each call that has not ended, with the lifecycle of its queue handle. */
+    private final Map<CompletableFuture<Report>, Lifecycle> open = new ConcurrentHashMap<>();
+
+    OutcomeCalls(ReplicatedNode node) {
+        this.node = node;
+    }
+
+    MessageOutcome find(ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup) {
+        return describe(lookup, Calls.await(start(queue, handle, lookup, Duration.ZERO)));
+    }
+
+    CompletableFuture<MessageOutcome> await(
+            ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Duration wait) {
+        CompletableFuture<Report> call = start(queue, handle, lookup, wait);
+        CompletableFuture<MessageOutcome> outcome =
+                Calls.completeOn(call, report -> describe(lookup, report), node.threads);
+        Calls.whenDone(outcome, (done, failure) -> call.cancel(false));
+        return outcome;
+    }
+
+    private MessageOutcome describe(OutcomeLookup lookup, Report report) {
+        return ReportedOutcome.of(lookup.queue(), report, node.backend.formatLevel());
+    }
+
+    private CompletableFuture<Report> start(
+            ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Duration wait) {
+        long end = node.deadline(wait);
+        long firstDeadline = wait.compareTo(queue.timeout()) > 0 ? end : queue.deadline();
+        var call = new CompletableFuture<Report>();
+        open.put(call, handle);
+        Calls.whenDone(call, (report, failure) -> open.remove(call));
+        CompletableFuture<Report> first = Calls.start(() -> {
+            queue.checkOpen(); // only now, because closing sets its flag first and then looks for calls
+            return node.outcomeSource().findOutcome(lookup, firstDeadline);
+        });
+        Calls.whenDone(first, (report, failure) -> {
+            long remaining = end - node.clock.nanoTime();
+            if (failure != null) {
+                call.completeExceptionally(Causes.unwrap(failure));
+            } else if (!report.outcome().kind().isPending() || remaining <= 0) {
+                call.complete(report);
+            } else {
+                var byId = new OutcomeLookup(lookup.queue(), report.outcome().id());
+                schedule(call, () -> timeOut(call, byId, report), remaining);
+                watch(call, byId);
+            }
+        });
+        return call;
+    }
+
+    private void watch(CompletableFuture<Report> call, OutcomeLookup lookup) {
+        CompletableFuture<Report> ended = Calls.start(() -> node.outcomeSource().awaitOutcome(lookup));
+        Calls.whenDone(call, (report, failure) -> ended.cancel(false));
+        Calls.whenDone(ended, (report, failure) -> {
+            Throwable cause = failure == null ? null : Causes.unwrap(failure);
+            if (cause == null && !report.outcome().kind().isPending()) {
+                call.complete(report);
+            } else if (cause == null || cause instanceof NoLeaderException || cause instanceof OverloadedException) {
+                schedule(call, () -> watch(call, lookup), TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
+            } else {
+                call.completeExceptionally(cause);
+            }
+        });
+    }
+
+    /** @param first was true during the call, so it is still a linearizable answer */
+    private void timeOut(CompletableFuture<Report> call, OutcomeLookup lookup, Report first) {
+        Calls.whenDone(
+                Calls.start(() -> node.outcomeSource().findOutcome(lookup, node.deadline(LAST_READ_TIMEOUT))),
+                (last, failure) -> call.complete(failure == null ? last : first));
+    }
+
+    private void schedule(CompletableFuture<Report> call, Runnable step, long nanos) {
+        if (!call.isDone()) {
+            Future<?> scheduled = node.threads.timer.schedule(step, nanos, TimeUnit.NANOSECONDS);
+            Calls.whenDone(call, (report, failure) -> scheduled.cancel(false));
+        }
+    }
+
+    /** Fails the calls of the matching handles, which must already refuse new ones. */
+    void stop(Predicate<Lifecycle> handles, Supplier<RuntimeException> exception) {
+        open.forEach((call, handle) -> {
+            if (handles.test(handle)) {
+                call.completeExceptionally(exception.get());
+            }
+        });
+    }
+}

@@ -1,0 +1,181 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeKind;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.wire.WireReader;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up outcomes, and records those that have details: results, and the successors of dead letters. {@link QueueData}
+ * records the others, wherever it removes a message. An outcome is never derived from the absence of a message.
+ */
+final class OutcomeRules {
+    private OutcomeRules() {}
+
+    /** See {@link QueueState#outcome}. */
+    static StoredOutcome find(OutcomeLookup lookup, Queues queues, long time) {
+        QueueData queue = queues.find(lookup.queue());
+        if (queue == null) {
+            return new StoredOutcome(lookup.id(), OutcomeKind.UNKNOWN);
+        }
+        KeyTable.Key sent = lookup.key() == null ? null : queues.sends().findKey(queue, lookup.key(), time);
+        long id = sent == null ? lookup.id() : sent.id();
+        if (queue.topic != null
+                && (id == 0 || id >= queue.nextId() || queue.range().skipped.nextAbsent(id) > id)) {
+            return new StoredOutcome(id, OutcomeKind.FORWARDED);
+        }
+        OutcomeTable outcomes = queue.keptOutcomes();
+        if (outcomes == null) {
+            return new StoredOutcome(id, OutcomeKind.NOT_KEPT);
+        }
+        TrackedMessage message = queue.tracked.find(id);
+        if (message != null) {
+            long error = message.state.isDead() ? message.errorBody : 0;
+            return describe(queue, id, OutcomeKind.of(message.state), error, null, 0);
+        } else if (queue.range().has(id)) {
+            return new StoredOutcome(id, OutcomeKind.READY);
+        }
+        OutcomeTable.Entry entry = outcomes.find(id);
+        if (entry != null) {
+            return describe(queue, id, entry.kind(), entry.body(), targetOf(entry, queue, queues), entry.targetId());
+        }
+        boolean purged = queue.purges.stream().anyMatch(purge -> purge.holds(id));
+        return new StoredOutcome(id, purged ? OutcomeKind.CANCELLED : OutcomeKind.UNKNOWN);
+    }
+
+    private static StoredOutcome describe(
+            QueueData queue, long id, OutcomeKind kind, long body, @Nullable String movedTo, long movedId) {
+        return new StoredOutcome(
+                id, kind, body == 0 ? 0 : queue.bodies.secondary.uid(), body, movedTo, movedTo == null ? 0 : movedId);
+    }
+
+    /** Returns null if the message has not moved, or its target was deleted. Tries the likely targets before all others. */
+    private static @Nullable String targetOf(OutcomeTable.Entry entry, QueueData source, Queues queues) {
+        if (entry.target() == 0) {
+            return null;
+        }
+        String deadLetterQueue = source.settings().deadLetterQueue();
+        Stream<QueueData> likely = Stream.concat(
+                Stream.of(source), Stream.ofNullable(deadLetterQueue == null ? null : queues.find(deadLetterQueue)));
+        return Stream.concat(likely, queues.all().stream())
+                .filter(queue -> queue.uid() == entry.target())
+                .findFirst()
+                .map(QueueData::name)
+                .orElse(null);
+    }
+
+    /**
+     * Only the ack that removes a message stores its result, so a stale or refused one leaves none, and a repeated one changes
+     * nothing.
+     *
+     * @param queue null if it has been deleted
+     */
+    static Result ack(AckWithResults command, @Nullable QueueData queue, BatchContext batch) {
+        OutcomeTable outcomes = queue == null ? null : queue.keptOutcomes();
+        if (queue == null || outcomes == null) {
+            return CommandRules.apply(command.ack(), batch);
+        }
+        List<Delivery> deliveries = command.deliveries();
+        var removes = new BitSet();
+        for (int i = 0; i < deliveries.size(); i++) {
+            removes.set(i, queue.tracked.find(deliveries.get(i).id()) != null);
+        }
+        Result result = CommandRules.apply(command.ack(), batch);
+        if (result instanceof Result.Settled settled) {
+            settled.stale().forEach(removes::clear);
+        }
+        Set<Long> seen = new LinkedHashSet<>();
+        for (int i = removes.nextSetBit(0); i >= 0; i = removes.nextSetBit(i + 1)) {
+            long id = deliveries.get(i).id();
+            int index = Collections.binarySearch(command.positions(), i);
+            if (seen.add(id) && index >= 0 && queue.tracked.find(id) == null) {
+                storeResult(command, index, id, queue, outcomes, batch);
+            }
+        }
+        return result;
+    }
+
+    /** A message whose result was dropped must not look like one that succeeded without any. */
+    private static void storeResult(
+            AckWithResults command, int index, long id, QueueData queue, OutcomeTable outcomes, BatchContext batch) {
+        if (command.results().isEmpty()) {
+            outcomes.forget(id, batch.runs);
+            return;
+        }
+        MessageBody result = command.results().get(index);
+        long body = queue.bodies.secondary.add(batch.slot + command.ack().bodies() + index, batch.uids, batch.runs);
+        long bytes = (long) result.size() + batch.queues.rules().metadataBytes(result);
+        outcomes.put(id, OutcomeKind.DONE, entry -> entry.withBody(body, bytes), batch.runs);
+    }
+
+    /**
+     * Removes a message that is not leased, and that has just become the last one of the target. Its outcome takes over its
+     * error text.
+     *
+     * @param origin the queue in which the message may have died earlier. Its outcome there then names the new id too
+     */
+    static void removeMoved(QueueData source, long id, QueueData target, QueueData origin, BatchContext batch) {
+        long newId = target.nextId() - 1;
+        OutcomeTable outcomes = source.keptOutcomes();
+        TrackedMessage message = source.tracked.find(id);
+        OutcomeKind kind =
+                message != null && message.state.isDead() ? OutcomeKind.of(message.state) : OutcomeKind.REDRIVEN;
+        long error = message == null ? 0 : message.errorBody;
+        long errorBytes = message == null ? 0 : message.errorBytes;
+        if (message == null) {
+            batch.deliveries.delete(source, new DeliveryCommand.Delete(source.name(), id));
+        } else {
+            message.errorBody = outcomes == null ? message.errorBody : 0; // so that it is not released
+            source.purge(message, batch.runs);
+        }
+        if (outcomes != null) {
+            outcomes.put(id, kind, entry -> entry.withBody(error, errorBytes).movedTo(target.uid(), newId), batch.runs);
+        }
+        if (origin.outcomes != null) {
+            origin.outcomes.follow(source.uid(), id, target.uid(), newId);
+            batch.queues.touched.add(origin);
+        }
+    }
+
+    /** Called after the settings of a queue have changed. */
+    static void onConfigured(QueueData queue, ReplicatedQueueStats.Settings before, ChangeRuns runs) {
+        boolean keeps = queue.setting(Setting.KEEP_OUTCOMES) > 0;
+        if (keeps && queue.outcomes == null) {
+            queue.outcomes = new OutcomeTable(queue);
+        } else if (!keeps && before.get(Setting.KEEP_OUTCOMES) > 0) {
+            runs.ended(queue.name(), 0, queue.nextId());
+        }
+    }
+
+    static void write(QueueData queue, Image image) {
+        image.out().putFlag(queue.outcomes != null);
+        if (queue.outcomes != null) {
+            queue.outcomes.write(image);
+        }
+    }
+
+    /** Call it once the queue has its messages and settings. */
+    static void read(QueueData queue, WireReader in) {
+        if (in.getFlag()) {
+            queue.outcomes = new OutcomeTable(queue);
+            queue.outcomes.read(in);
+        } else if (queue.setting(Setting.KEEP_OUTCOMES) > 0) {
+            throw in.malformed("queue " + queue.name() + " keeps outcomes, but has no table of them");
+        }
+    }
+}

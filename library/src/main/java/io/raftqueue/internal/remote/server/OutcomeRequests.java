@@ -1,0 +1,85 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientPermissions;
+import io.raftqueue.internal.remote.ClientRequest.GetOutcomes;
+import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.replica.ClusterMember;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Serves {@link GetOutcomes}. A request names all messages that it waits for, so any node can serve the next one. Thread-safe
+ * and non-blocking.
+ *
+ * @param readers threads that may block on the disk
+ */
+record OutcomeRequests(
+        QueueBackend backend,
+        ClusterMember member,
+        Responses responses,
+        ScheduledExecutorService timer,
+        Executor readers) {
+    /** A response includes bodies until they exceed this size. The client asks again for the others. */
+    private static final int MAX_BODY_BYTES = 1 << 20;
+
+    /** @param endWait see {@link ClientService#respond} */
+    CompletableFuture<ProtocolResponse> handle(
+            GetOutcomes request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+        Map<Integer, ClientFailure> refused = new HashMap<>();
+        for (int i = 0; i < request.lookups().size(); i++) {
+            try {
+                CommandChecks.check(
+                        permissions, ClientRole.BROWSE, request.lookups().get(i).queue());
+            } catch (NotAllowedException rejection) {
+                refused.put(i + 1, ClientFailure.of(rejection)); // the others belong to other callers, who ask again
+            }
+        }
+        if (!refused.isEmpty()) {
+            return CompletableFuture.completedFuture(responses.stats(List.of(), refused));
+        }
+        return backend.readBarrier(ClientService.deadline(backend))
+                .thenCompose(upToDate ->
+                        request.waitMillis() == 0 ? member.outcomes(request.lookups()) : await(request, endWait))
+                .thenApplyAsync(this::withBodies, readers);
+    }
+
+    /** Completes with no outcomes on timeout. */
+    private CompletableFuture<List<StoredOutcome>> await(GetOutcomes request, CompletableFuture<Void> endWait) {
+        CompletableFuture<List<StoredOutcome>> ended = member.awaitOutcomes(request.lookups());
+        long millis = Math.min(request.waitMillis(), LongPolls.MAX_WAIT_MILLIS);
+        Future<?> timeout = timer.schedule(() -> ended.complete(List.of()), millis, TimeUnit.MILLISECONDS);
+        var unused = endWait.thenRun(() -> ended.cancel(false));
+        return ended.whenComplete((outcomes, failure) -> timeout.cancel(false));
+    }
+
+    private ProtocolResponse withBodies(List<StoredOutcome> outcomes) {
+        var reader = new FetchedBodies(backend, true);
+        long bytes = 0;
+        for (StoredOutcome outcome : outcomes) {
+            if (outcome.hasBody() && bytes <= MAX_BODY_BYTES) {
+                MessageBody body = reader.read(outcome.bodyQueue(), outcome.body());
+                if (body == null) {
+                    return responses.rejected(new ClientFailure(
+                            ClientFailure.Kind.UNAVAILABLE,
+                            "the outcome of message " + outcome.id() + " has changed, or this node cannot read it"));
+                }
+                bytes += body.size() + body.metadataLength();
+            }
+        }
+        return responses.only(new Result.LookedUp(outcomes), reader.bodies);
+    }
+}
