@@ -348,6 +348,7 @@ class ArchitectureTest {
                 rule(
                         "io.raftqueue.testing..",
                         API,
+                        "io.raftqueue.codec..",
                         PLATFORM,
                         TIME,
                         REPLICA + ".runtime..",

@@ -126,9 +126,9 @@ final class OutcomeTable {
     void add(long id, long count, OutcomeKind kind, long time) {
         long now = Math.max(1, time);
         Row before = rows.floor(id - 1);
-        boolean extendsBefore =
-                before != null && before.get(FIRST) + before.get(COUNT) == id && merges(before, kind, now);
-        long from = before != null && extendsBefore ? before.get(FIRST) : id;
+        long from = before != null && before.get(FIRST) + before.get(COUNT) == id && merges(before, kind, now)
+                ? before.get(FIRST)
+                : id;
         long to = id + count;
         Row after = rows.find(to);
         if (after != null && merges(after, kind, now)) {

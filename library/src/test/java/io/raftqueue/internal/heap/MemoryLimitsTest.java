@@ -16,6 +16,7 @@ class MemoryLimitsTest {
     /** Every other limit counts as outside the budget, so that a new one cannot be forgotten here. */
     private static final Set<String> WITHIN_BUDGET = Set.of(
             "stateInShortHeap",
+            "outcomes",
             "stateForSends",
             "stateForLeases",
             "stateWithReserve",

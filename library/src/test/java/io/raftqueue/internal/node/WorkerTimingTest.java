@@ -157,6 +157,34 @@ class WorkerTimingTest {
     }
 
     @Test
+    void aRedeliveryThatWasHeldBackIsAckedWithTheResultOfTheOverdueHandler() {
+        queue.changeSettings(Map.of("keepOutcomes", "1d", "lease", "1s"));
+        long id = queue.send("slow");
+        queue.subscribe(WorkerOptions.of(2).prefetch(0).maxRun(ofMillis(250)), delivery -> {
+            if (started.complete(delivery)) {
+                finish.await();
+                delivery.setResult("late");
+            }
+        });
+        await().until(started::isDone);
+        clock.advanceToDeadlineIn(ofMillis(250));
+        clock.advance(ofSeconds(2));
+        replica.advanceTime(ofSeconds(2));
+        queue.send("behind the redelivery");
+        await().until(() -> {
+            clock.advance(ofMillis(10));
+            return acked() == 1;
+        });
+        finish.countDown();
+
+        await().until(() -> {
+            clock.advance(ofMillis(10));
+            return acked() == 2;
+        });
+        assertThat(queue.outcome(id).result(String.class)).isEqualTo("late");
+    }
+
+    @Test
     void aSuccessAfterMaxRunDoesNotUnblockAGroupBesideItsRedelivery() throws Exception {
         Delivery<String> redelivery = outlastLease(SendOptions.none().group("g"), delivery -> {});
 
