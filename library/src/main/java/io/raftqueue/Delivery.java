@@ -63,7 +63,7 @@ public interface Delivery<T> extends AutoCloseable {
      * this object or its batch, also one with sends or that of a worker, and is discarded if the delivery ends in another way.
      * A queue without the setting {@code keepOutcomes} discards it too, and a warning is logged.
      *
-     * <pre>{@code exports.subscribe(4, job -> job.setResult(export(job.payload())));}</pre>
+     * <pre>{@code orders.subscribe(4, order -> order.setResult("invoice-" + order.payload().id()));}</pre>
      *
      * @param result of any type; it is encoded now
      * @throws CodecException if it cannot be encoded. The lease continues, and a handler that does not catch it fails

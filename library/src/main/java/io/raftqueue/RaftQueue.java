@@ -226,7 +226,12 @@ public interface RaftQueue<T> extends AutoCloseable {
      * failovers. After {@code wait} the future completes with the pending outcome, at most a second late. Cancelling it ends
      * the wait. Waiting takes no thread and writes nothing.
      *
-     * <pre>{@code Export export = exports.outcomeAsync(id, Duration.ofMinutes(1)).get().result(Export.class);}</pre>
+     * <pre>{@code
+     * orders.changeSettings(Map.of("keepOutcomes", "1h"));
+     * long id = orders.send(new Order("A-4", 990));
+     * MessageOutcome outcome = orders.outcomeAsync(id, Duration.ofSeconds(1)).get();
+     * System.out.println(outcome.state() + " " + outcome.result(String.class));
+     * }</pre>
      *
      * @param wait zero only looks the message up; at most 365 days count
      * @return fails as {@link #outcome} throws, also if the setting is removed meanwhile; with {@link NoLeaderException} if the

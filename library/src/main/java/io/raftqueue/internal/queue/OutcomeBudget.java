@@ -4,6 +4,7 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -52,9 +53,9 @@ public final class OutcomeBudget {
         return heapBytes;
     }
 
-    /** Returns the limit that this member has recorded, or 0. */
-    public long limitOf(UUID member) {
-        return byMember.getOrDefault(member, 0L);
+    /** Returns a view of the limits that the members have recorded, by incarnation. */
+    public Map<UUID, Long> limits() {
+        return Collections.unmodifiableMap(byMember);
     }
 
     /** Returns the queue with the most rows, or null if none has ever kept outcomes. */

@@ -29,7 +29,7 @@ final class OutcomeLimit {
         }
         checkedAt = now;
         long limit = core.heap.outcomeLimit(budget.countedBytes());
-        if (limit != budget.limitOf(core.self())) {
+        if (limit != budget.limits().getOrDefault(core.self(), 0L)) {
             recording.submit(new LimitOutcomes(queue, limit), now);
         }
     }

@@ -14,8 +14,11 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.jgroups.raft.HostNode;
+import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.testing.TestClock;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +43,7 @@ class ClusterOutcomesTest {
             RaftQueue<String> queue = cluster.awaitQueue(follower);
             queue.changeSettings(Map.of("keepOutcomes", "1h"));
             long id = queue.send("job");
+            await().until(() -> recordedLimits(cluster, follower) == 3);
             HttpAdapter first = serve(cluster.node(leader));
             try (HttpAdapter second = serve(cluster.node(follower));
                     RaftQueueClient client = RaftQueueClient.builder()
@@ -102,6 +106,16 @@ class ClusterOutcomesTest {
                             .forgotten())
                     .isEqualTo(1);
         }
+    }
+
+    /** Returns how many members have recorded their limit for outcomes, according to the state of this one. */
+    private static long recordedLimits(ClusterFixture cluster, int node) {
+        var snapshot = new ByteArrayOutputStream();
+        ((HostNode) cluster.backend(node)).state().join().writeTo((bytes, count) -> snapshot.write(bytes, 0, count));
+        return QueueState.restore(snapshot.toByteArray())
+                .outcomeBudget()
+                .limits()
+                .size();
     }
 
     private static HttpAdapter serve(RaftNode node) {
