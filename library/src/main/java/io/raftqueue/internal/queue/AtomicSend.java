@@ -192,8 +192,9 @@ final class AtomicSend {
             Target topic, Publication publication, OutgoingMessage item, int position) {
         queues.touched.add(Objects.requireNonNull(topic.queue));
         publication.add(position, item.message());
-        Result.Refused first =
-                topic.settings.isTooLarge(item.message()) ? new Result.Refused(Refusal.TOO_LARGE, position) : null;
+        // A send whose own options contradict each other is no subscriber's fault, and fails even if none matches.
+        Refusal own = topic.settings.isTooLarge(item.message()) ? Refusal.TOO_LARGE : validate(Settings.INITIAL, item);
+        Result.Refused first = own == null ? null : new Result.Refused(own, position);
         for (Route route : publication.routes) {
             if (route.positions.get(position)) {
                 Target subscriber = target(route.queue(), position);
