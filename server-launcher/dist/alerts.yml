@@ -58,7 +58,7 @@ groups:
 
       # A queue that delivers at half of its rate limit or more is expected to have a backlog.
       - alert: QueueNobodyTakes
-        expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000 unless on (job, queue) (max by (job, queue) (raftqueue_queue_rate_limit) > 0 and max by (job, queue) (increase(raftqueue_queue_acknowledged_total[10m]) + increase(raftqueue_queue_taken_total[10m])) >= floor(300 * max by (job, queue) (raftqueue_queue_rate_limit)))
+        expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000 unless on (job, queue) (max by (job, queue) (raftqueue_queue_rate_limit) > 0 and max by (job, queue) (increase(raftqueue_queue_acknowledged_total[10m]) + increase(raftqueue_queue_taken_total[10m])) >= floor(300 * max by (job, queue) (raftqueue_queue_rate_limit))) unless on (job, queue) label_replace(raftqueue_topic_published_total, "queue", "$1", "topic", "(.*)")
         annotations: { summary: "The oldest message in {{ $labels.queue }} has waited for over ten minutes. Check that its workers are running, and whether queue status names a limit of a tenant." }
 
       - alert: QueueGroupsBlocked
@@ -81,6 +81,20 @@ groups:
         expr: max by (job, queue) (max_over_time(raftqueue_queue_sends_refused[1m])) == 1
         for: 10s
         annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name, tenant or key are refused. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
+
+      # A subscriber at its limit has room whenever it has settled a message, so the gauge may alternate.
+      - alert: QueueSubscriberBlocks
+        expr: max by (job, topic, subscriber) (max_over_time(raftqueue_subscription_blocking[1m])) == 1 or max by (job, topic, subscriber) (increase(raftqueue_subscription_refused_total[5m])) > 0
+        for: 10s
+        annotations: { summary: "Subscriber {{ $labels.subscriber }} refuses sends to topic {{ $labels.topic }}, so no subscriber gets them. Consume its messages, or raise its limits." }
+
+      - alert: QueueSubscriberDrops
+        expr: max by (job, topic, subscriber) (increase(raftqueue_subscription_dropped_total[5m])) > 0
+        annotations: { summary: "Subscriber {{ $labels.subscriber }} is full, and misses messages of topic {{ $labels.topic }}. Consume its messages, or raise its limits." }
+
+      - alert: QueueTopicHoldsMessages
+        expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000 and on (job, queue) label_replace(raftqueue_topic_published_total, "queue", "$1", "topic", "(.*)")
+        annotations: { summary: "Topic {{ $labels.queue }} still holds messages that no subscriber got. The command queue move {{ $labels.queue }} {{ $labels.queue }} passes them on." }
 
       - alert: QueueClocksDiffer
         expr: max by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) - min by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) > 5

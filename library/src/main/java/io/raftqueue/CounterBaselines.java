@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -18,6 +19,10 @@ final class CounterBaselines {
 
     @GuardedBy("this")
     private final Map<String, QueueStats> baselines = new HashMap<>();
+
+    /** By the ID of the series. */
+    @GuardedBy("this")
+    private final Map<String, Double> ofTopics = new HashMap<>();
 
     /** Whether the node has caught up. Until then, replaying its log raises the counters. */
     @GuardedBy("this")
@@ -49,6 +54,7 @@ final class CounterBaselines {
         if (!started && node.status().ready()) {
             for (QueueStats queue : node.queues()) {
                 baselines.put(queue.name(), queue);
+                ofTopics.putAll(Metric.topicValues(node, queue.name()));
             }
             started = true;
         }
@@ -81,6 +87,22 @@ final class CounterBaselines {
             baseline = null;
         }
         return Math.max(0, counter.applyAsDouble(now) - (baseline == null ? 0 : counter.applyAsDouble(baseline)));
+    }
+
+    /** Returns how much a counter of a topic has grown since its baseline, or NaN if it no longer exists. */
+    synchronized double increaseOfSeries(String id, DoubleSupplier counter) {
+        if (!tryStart()) {
+            return 0;
+        }
+        double now = counter.getAsDouble();
+        if (now < ofTopics.getOrDefault(id, 0.0)) { // unsubscribed and subscribed again
+            ofTopics.remove(id);
+        }
+        return now - ofTopics.getOrDefault(id, 0.0);
+    }
+
+    synchronized void onSeriesRemoved(String id) {
+        ofTopics.remove(id);
     }
 
     void close() {

@@ -1,18 +1,22 @@
 package io.raftqueue;
 
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.TopicMetric;
+import io.raftqueue.internal.spi.TopicSeries;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gauge or counter of a node, member or queue, as exposed by {@code GET /metrics}. Use {@link #follow} to register
+ * A gauge or counter of a node, member, queue, topic or subscription, as exposed by {@code GET /metrics}. Use {@link #follow} to register
  * all metrics with a metrics library such as Micrometer. Thread-safe.
  */
 public final class Metric {
@@ -125,7 +129,8 @@ public final class Metric {
 
     /**
      * Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. The
-     * value of {@code raftqueue_queue_sends_refused} is unknown here; {@link #follow} reports it.
+     * value of {@code raftqueue_queue_sends_refused} is unknown here; {@link #follow} reports it, and the
+     * metrics of topics.
      */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
@@ -162,6 +167,21 @@ public final class Metric {
                         : kind.of(stats, labels));
     }
 
+    static Metric ofTopic(TopicSeries series, CounterBaselines baselines) {
+        TopicMetric<?> metric = series.metric();
+        DoubleSupplier value =
+                metric.counter() ? () -> baselines.increaseOfSeries(series.id(), series.value()) : series.value();
+        return new Kind<>(metric.name(), metric.counter(), metric.description(), DoubleSupplier::getAsDouble)
+                .of(() -> value, series.labels());
+    }
+
+    /** Returns the current values of a topic's metrics, by {@link TopicSeries#id}. */
+    static Map<String, Double> topicValues(RaftNode node, String topic) {
+        return TopicSeries.of(node, topic).stream()
+                .collect(Collectors.toMap(
+                        TopicSeries::id, series -> series.value().getAsDouble()));
+    }
+
     private static @Nullable MemberStatus member(RaftNode node, String id) {
         for (MemberStatus member : node.status().members()) {
             if (member.id().equals(id)) {
@@ -178,7 +198,8 @@ public final class Metric {
      *
      * <p>A registry needs 6 KB or more for the metrics of a queue. So they are registered for 5 queues per MiB of the
      * maximum heap, and for at least 1,000. Further queues get only the gauges
-     * that report refusals for lack of heap, and a warning is logged.
+     * that report refusals for lack of heap, and a warning is logged. Topics and subscriptions get five metrics for each of
+     * those queues.
      *
      * @param register registers a metric and returns the registry's handle for it. Called during this method, and later
      *     on one of the node's threads
@@ -211,7 +232,7 @@ public final class Metric {
 
     /**
      * Returns the label's name and value, such as {@code queue} and {@code orders}, or an empty array for a node
-     * metric.
+     * metric. The metric of a subscription has two such pairs, for {@code topic} and {@code subscriber}.
      */
     public String[] labels() {
         return labels.toArray(String[]::new);

@@ -2,11 +2,14 @@ package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.spi.TopicSeries;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -24,6 +27,9 @@ final class MetricsBinding<M> implements NodeListener {
 
     private static final int QUEUES_PER_MIB = 5;
 
+    /** The metrics of topics and subscriptions that may be registered for each queue of the limit. */
+    private static final int TOPIC_SERIES_PER_QUEUE = 5;
+
     final CounterBaselines baselines;
     private final RaftNode node;
     private final Function<? super Metric, ? extends M> register;
@@ -40,6 +46,16 @@ final class MetricsBinding<M> implements NodeListener {
 
     @GuardedBy("this")
     private final Map<String, List<Registered<M>>> ofQueues = new HashMap<>();
+
+    /** By topic, and then by {@link TopicSeries#id}. */
+    @GuardedBy("this")
+    private final Map<String, Map<String, Registered<M>>> ofTopics = new HashMap<>();
+
+    @GuardedBy("this")
+    private long topicSeries;
+
+    @GuardedBy("this")
+    private boolean warnedOfTopics;
 
     /** The queues beyond the limit, oldest first. They get their other metrics when queues are deleted. */
     @GuardedBy("this")
@@ -113,6 +129,7 @@ final class MetricsBinding<M> implements NodeListener {
             removeAll(ofQueues.remove(queue));
             reduced.remove(queue);
             baselines.onRemoved(queue);
+            syncTopic(queue, List.of());
         }
         while (!reduced.isEmpty() && hasRoom()) {
             String queue = reduced.iterator().next();
@@ -132,8 +149,40 @@ final class MetricsBinding<M> implements NodeListener {
                 }
                 addQueue(queue.name(), fits ? allKinds : refusalKinds);
             }
+            syncTopic(queue.name(), TopicSeries.of(node, queue.name()));
         }
         version = changes.version();
+    }
+
+    @GuardedBy("this")
+    private void syncTopic(String topic, List<TopicSeries> current) {
+        Map<String, Registered<M>> registered = ofTopics.computeIfAbsent(topic, unused -> new HashMap<>());
+        Set<String> ended = new HashSet<>(registered.keySet());
+        current.forEach(series -> ended.remove(series.id()));
+        for (String id : ended) {
+            remove.accept(Objects.requireNonNull(registered.remove(id)).meter());
+            baselines.onSeriesRemoved(id);
+            topicSeries--;
+        }
+        for (TopicSeries series : current) {
+            if (registered.containsKey(series.id())) {
+                continue;
+            }
+            if (topicSeries < (long) TOPIC_SERIES_PER_QUEUE * limit) {
+                Metric metric = Metric.ofTopic(series, baselines);
+                registered.put(series.id(), new Registered<>(metric, register.apply(metric)));
+                topicSeries++;
+            } else if (!warnedOfTopics) {
+                warnedOfTopics = true;
+                LOG.warn(
+                        "the metrics of further subscriptions, such as those of topic {}, would take too much heap;"
+                                + " give this JVM more heap, or scrape GET /metrics",
+                        topic);
+            }
+        }
+        if (registered.isEmpty()) {
+            ofTopics.remove(topic);
+        }
     }
 
     @GuardedBy("this")
@@ -190,5 +239,8 @@ final class MetricsBinding<M> implements NodeListener {
         removeAll(ofNode);
         ofMembers.values().forEach(this::removeAll);
         ofQueues.values().forEach(this::removeAll);
+        for (String topic : List.copyOf(ofTopics.keySet())) {
+            syncTopic(topic, List.of());
+        }
     }
 }

@@ -156,6 +156,9 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     private String state(QueueStats queue) {
         var state = new StringJoiner(", ");
+        if (NodeInternals.of(node).isTopic(queue.name())) {
+            state.add("topic");
+        }
         if (queue.settings().paused()) {
             state.add("paused");
         }

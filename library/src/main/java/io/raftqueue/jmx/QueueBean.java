@@ -8,6 +8,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -19,8 +21,11 @@ import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.ErrorPattern;
+import io.raftqueue.internal.text.FilterText;
+import io.raftqueue.internal.text.SubscriptionText;
 import io.raftqueue.internal.text.TenantText;
 import io.raftqueue.internal.text.TimeText;
 import java.nio.charset.StandardCharsets;
@@ -36,11 +41,13 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
     private static final int MAX_ROWS = 1_000;
     private static final int DEFAULT_ROWS = 100;
+    private static final Pattern NAME_SEPARATOR = Pattern.compile("[,;\\s]+");
 
     private final RaftNode node;
     private final String name;
@@ -351,8 +358,9 @@ final class QueueBean implements QueueMXBean {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         String contentType = MessageJson.contentType(null, bytes);
         var message = new EncodedMessage(0, bytes, contentType, Map.of(), Instant.EPOCH, null);
-        return "message " + PlainErrors.call(() -> queue().send(message)) + " is in queue " + name + ", as "
-                + contentType;
+        long id = PlainErrors.call(() -> queue().send(message));
+        boolean stored = !NodeInternals.of(node).isTopic(name);
+        return "message " + id + (stored ? " is in queue " : " is published to topic ") + name + ", as " + contentType;
     }
 
     @Override
@@ -447,6 +455,67 @@ final class QueueBean implements QueueMXBean {
             throw new IllegalArgumentException("nothing was purged: the tenant is still the console's placeholder");
         }
         return PlainErrors.call(() -> queue().purgeTenant(tenant));
+    }
+
+    @Override
+    public List<String> subscriptions() {
+        var table = new TextTable("SUBSCRIBER", "BACKLOG", "FORWARDED", "DROPPED", "REFUSED", "STATE AND FILTER");
+        for (SubscriptionStatus status : PlainErrors.call(() -> queue().subscriptions())) {
+            Subscription subscription = status.subscription();
+            String state =
+                    SubscriptionText.state(status.isBlocking(), status.isDropping(), subscription.dropWhenFull());
+            table.add(
+                    subscription.queue(),
+                    status.backlog(),
+                    status.forwarded(),
+                    status.dropped(),
+                    status.refused(),
+                    (state.isEmpty() ? "" : state + ", ") + SubscriptionText.filter(subscription.filter()));
+        }
+        return table.lines();
+    }
+
+    @Override
+    public String subscribe(String queue, String filter, boolean blockWhenFull) {
+        boolean all =
+                filter.equals(DescribedBean.PREFILLED_TEXT) || filter.strip().equals("*");
+        Subscription subscription = authorized(Operation.SUBSCRIBE, queue)
+                .filter(all ? List.of() : FilterText.conditions(filter))
+                .dropWhenFull(!blockWhenFull);
+        return PlainErrors.call(() -> {
+            queue().addSubscription(subscription);
+            return "topic " + name + " forwards to " + subscription;
+        });
+    }
+
+    @Override
+    public String convertToTopic(String queues) {
+        List<Subscription> all = NAME_SEPARATOR
+                .splitAsStream(queues.strip())
+                .map(queue -> authorized(Operation.CONVERT, queue))
+                .toList();
+        return PlainErrors.call(() -> {
+            queue().convertToTopic(all);
+            return "topic " + name + " forwards to " + all;
+        });
+    }
+
+    private Subscription authorized(Operation operation, String queue) {
+        if (queue.equals(DescribedBean.PREFILLED_TEXT)) {
+            throw new IllegalArgumentException("nothing was changed: the queue is still the console's placeholder");
+        }
+        Subscription subscription = Subscription.of(queue.strip());
+        CurrentCaller.authorize(operation, name, subscription.queue());
+        return subscription;
+    }
+
+    @Override
+    public String unsubscribe(String queue) {
+        String subscriber = authorized(Operation.SUBSCRIBE, queue).queue();
+        if (!PlainErrors.call(() -> queue().removeSubscription(subscriber))) {
+            throw new IllegalArgumentException("queue " + subscriber + " does not subscribe to " + name);
+        }
+        return "queue " + subscriber + " no longer subscribes to " + name;
     }
 
     @Override

@@ -308,6 +308,53 @@ public interface QueueMXBean {
         throw new UnsupportedOperationException("purgeTenant");
     }
 
+    /**
+     * Lists the {@linkplain io.raftqueue.RaftQueue#subscriptions subscriptions} of this topic.
+     *
+     * @return the lines of a table for people, the headings first; its layout may change
+     * @since 0.5.0
+     */
+    @Description("Lists the subscribers of this topic, their backlogs, and which of them blocks or drops")
+    @Impact(Impact.Kind.READS)
+    default List<String> subscriptions() {
+        throw new UnsupportedOperationException("subscriptions");
+    }
+
+    /**
+     * Adds or replaces a subscription like {@link io.raftqueue.RaftQueue#addSubscription}. The filter {@code String} and the
+     * flag {@code true}, which consoles fill in, give the defaults.
+     *
+     * @since 0.5.0
+     */
+    @Description("Makes this queue a topic that forwards its sends to another queue, or changes that subscription")
+    default String subscribe(
+            @Description("The name of the subscriber's queue, such as billing") String queue,
+            @Description("Conditions such as type=paid,refunded; region=eu-*; !test. String or * matches all")
+                    String filter,
+            @Description("Whether a full subscriber refuses sends; with false it misses them") boolean blockWhenFull) {
+        throw new UnsupportedOperationException("subscribe");
+    }
+
+    /**
+     * Adds subscriptions without filters like {@link io.raftqueue.RaftQueue#convertToTopic}.
+     *
+     * @since 0.5.0
+     */
+    @Description("Makes this queue a topic although it is in use: its consumers then get only what it still holds")
+    default String convertToTopic(@Description("The names of the subscribers, such as billing,emails") String queues) {
+        throw new UnsupportedOperationException("convertToTopic");
+    }
+
+    /**
+     * Removes a subscription like {@link io.raftqueue.RaftQueue#removeSubscription}, and refuses an unknown one.
+     *
+     * @since 0.5.0
+     */
+    @Description("Stops forwarding to a subscriber, which keeps its messages")
+    default String unsubscribe(@Description("The name of the subscriber, as subscriptions shows it") String queue) {
+        throw new UnsupportedOperationException("unsubscribe");
+    }
+
     @Description("Permanently deletes one message, unless it is leased")
     @Impact(Impact.Kind.DELETES)
     String delete(@Description("The id of the message, as browse shows it") long id);

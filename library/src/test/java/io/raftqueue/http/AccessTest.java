@@ -64,6 +64,11 @@ class AccessTest {
             "browse  GET     /queues/{}/errors",
             "admin   POST    /queues/{}/dead-letters:requeue",
             "admin   POST    /queues/{}/dead-letters:delete",
+            "browse  GET     /queues/{}/subscriptions",
+            "browse  GET     /queues/{}/subscriptions/{}",
+            "admin   PUT     /queues/{}/subscriptions/{}", // or both receive and send, which no token here has
+            "admin   DELETE  /queues/{}/subscriptions/{}", // likewise
+            "admin   POST    /queues/{}/subscriptions:convert",
             "browse  GET     /queues/{}/tenants",
             "admin   DELETE  /queues/{}/tenants/{}",
             "admin   POST    /queues/{}/redrives",

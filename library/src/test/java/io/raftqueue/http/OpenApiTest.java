@@ -204,13 +204,14 @@ class OpenApiTest {
                 }
             }
         }
-        assertThat(sent).isEqualTo(9);
+        assertThat(sent).isEqualTo(11);
     }
 
     private void assertAccepted(String operation, String path, String type, JsonNode example) throws IOException {
         String body = example.isTextual() ? example.asText() : example.toString();
-        String method = operation.equals("configureQueue") ? "PUT " : "POST ";
-        String real = path.replace("{queue}", "orders");
+        String method = Set.of("configureQueue", "subscribe").contains(operation) ? "PUT " : "POST ";
+        String real = path.replace("{queue}", path.contains("/subscriptions") ? "events" : "orders")
+                .replace("{subscriber}", "billing");
         if (path.contains("/dead/{id}")) {
             lone.queue().send("poison");
             Delivery<String> poison =

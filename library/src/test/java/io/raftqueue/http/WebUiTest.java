@@ -19,6 +19,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
+import io.raftqueue.Subscription;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -241,6 +242,36 @@ class WebUiTest {
         page.locator("summary").click();
         assertThat(page.locator(".detail dl")).containsText("Tenant<b>small</b> & co");
         NODES.get(0).deleteQueue("shared").join();
+    }
+
+    @Test
+    void aTopicShowsItsSubscribersAndWhichOneBlocksOrDrops() {
+        RaftQueue<String> events = queue("events");
+        events.sendAll(List.of("early", "earlier"));
+        events.addSubscription(
+                Subscription.of("events-billing").where("type", "<b>paid</b>").wherePrefix("region", "eu-"));
+        events.addSubscription(Subscription.of("events-audit").dropWhenFull(true));
+        events.addSubscription(Subscription.of("events-search"));
+        queue("events-audit").changeSettings(Map.of("maxMessages", "1"));
+        queue("events-search").changeSettings(Map.of("maxMessages", "2"));
+        events.send("a");
+        events.send("b");
+
+        Page page = open("#/queues/events");
+        assertThat(page.locator(".subscribers .tag")).hasText(new String[] {"drops messages", "", "blocks sends"});
+        assertThat(page.locator(".subscribers .filter").nth(1)).hasText("region starts with eu-; type is <b>paid</b>");
+        assertThat(page.locator(".held")).containsText("still holds 2 messages");
+        assertThat(page.locator(".heading .tag")).hasText("topic blocked by events-search");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-topic.png")));
+
+        queue("events-search").purge();
+        assertThat(page.locator(".subscribers .tag")).hasText(new String[] {"drops messages", "", ""});
+        page.locator(".subscribers a").last().click();
+        assertThat(page.locator(".topics")).hasText("Subscribes to events");
+        assertThat(page.locator(".subscribers")).isHidden();
+        for (String name : List.of("events", "events-billing", "events-audit", "events-search")) {
+            NODES.get(0).deleteQueue(name).join();
+        }
     }
 
     @Test

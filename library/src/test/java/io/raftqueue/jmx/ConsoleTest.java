@@ -132,8 +132,10 @@ class ConsoleTest {
             }
         }
 
-        softly.assertThat(worked).contains("browse", "browseDead", "browseDeadMoved", "errors", "redrive", "tenants");
-        softly.assertThat(worked).doesNotContain("send", "purgeTenant", "join", "remove", "lead");
+        softly.assertThat(worked)
+                .contains("browse", "browseDead", "browseDeadMoved", "errors", "redrive", "tenants", "subscriptions");
+        softly.assertThat(worked)
+                .doesNotContain("send", "subscribe", "convertToTopic", "purgeTenant", "join", "remove", "lead");
         softly.assertAll();
     }
 
@@ -205,6 +207,28 @@ class ConsoleTest {
                 .asString()
                 .contains("tenantMaxMessages")
                 .doesNotContain("is full");
+    }
+
+    @Test
+    void aTopicIsManagedWithThePrefilledValues() throws JMException {
+        fail("a", "no customer");
+        ObjectName bean = queueBean();
+        assertThat(catchThrowable(() -> invoke(bean, "subscribe", "billing", "String", true)))
+                .hasMessageContaining("is in use");
+
+        invoke(bean, "convertToTopic", "billing, emails");
+        invoke(bean, "subscribe", "audit", "String", true);
+        invoke(bean, "subscribe", "emails", "type=paid,new; !test", false);
+        node.queue("audit", PayloadCodec.string()).changeSettings(Map.of("maxMessages", "1"));
+        assertThat(invoke(bean, "send", "b")).asString().contains("published to topic");
+        assertThat(catchThrowable(() -> invoke(bean, "send", "c"))).hasMessageContaining("subscriber audit");
+        invoke(bean, "unsubscribe", "billing");
+
+        assertThat(cells(invoke(bean, "subscriptions")))
+                .containsExactly(
+                        "SUBSCRIBER|BACKLOG|FORWARDED|DROPPED|REFUSED|STATE AND FILTER",
+                        "audit|1|1|0|1|blocking, all messages",
+                        "emails|0|0|0|0|drops when full, !test; type=new,paid");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import java.util.List;
@@ -21,6 +22,7 @@ class MetricsPageTest {
         List<String> documented = Page.of("server-launcher/docs/monitoring.md")
                 .tables(
                         "### Queues",
+                        "### Topics",
                         "### Node and cluster",
                         "### Replication",
                         "### Storage",
@@ -31,6 +33,7 @@ class MetricsPageTest {
 
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("orders", PayloadCodec.string()).send("a");
+            node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("orders"));
             await().until(() -> !node.queues().isEmpty());
             // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
             String exposed = new PrometheusExporter(node, Map.of(200, 1L), Map.of("plain", 0L))

@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
@@ -76,6 +77,7 @@ class AlertsTest {
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
             node.queue("orders", PayloadCodec.string()).send("one");
+            node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("orders"));
             String metrics = new NodeClient(Duration.ofSeconds(10))
                     .get(HostPort.parse(http.address(), HostPort.Use.CONNECT), "/metrics")
                     .body();

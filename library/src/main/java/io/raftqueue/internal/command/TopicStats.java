@@ -20,6 +20,15 @@ public record TopicStats(long published, long unmatched, List<SubscriberStats> s
         subscribers = List.copyOf(subscribers);
     }
 
+    /** Whether both have subscriptions of the same queues. */
+    public boolean hasSubscribersOf(TopicStats other) {
+        boolean same = subscribers.size() == other.subscribers.size();
+        for (int i = 0; same && i < subscribers.size(); i++) {
+            same = subscribers.get(i).queue().equals(other.subscribers.get(i).queue());
+        }
+        return same;
+    }
+
     /** Writes the number of subscribers and, if there are any, each of them and then the two counts. */
     public void write(WireWriter out) {
         out.putVarint(subscribers.size());

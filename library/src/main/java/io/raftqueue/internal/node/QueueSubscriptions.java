@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.text.FilterText;
 import io.raftqueue.internal.text.HeaderFilter;
 import java.util.Collection;
@@ -39,9 +40,7 @@ final class QueueSubscriptions {
     }
 
     private static Subscriber subscriber(Subscription subscription) {
-        var filter = new HeaderFilter(subscription.filter().stream()
-                .flatMap(condition -> FilterText.parse(condition).stream())
-                .toList());
+        HeaderFilter filter = FilterText.parseAll(subscription.filter());
         return new Subscriber(subscription.queue(), filter, subscription.dropWhenFull());
     }
 
@@ -59,11 +58,8 @@ final class QueueSubscriptions {
     }
 
     private static SubscriptionStatus status(SubscriberReport report) {
-        Subscriber subscriber = report.stats().subscriber();
         return new Reported(
-                Subscription.of(subscriber.queue())
-                        .filter(FilterText.format(subscriber.filter()))
-                        .dropWhenFull(subscriber.dropWhenFull()),
+                QueueDefinition.subscription(report.stats().subscriber()),
                 report.backlog(),
                 report.stats().forwarded(),
                 report.stats().dropped(),

@@ -125,14 +125,26 @@ public final class CommandChecks {
                         + "commands have since been applied; retry later");
     }
 
-    /** Returns short descriptions of the request's commands that require the admin role. */
+    /** Returns short descriptions of the request's commands that require the admin role, or change subscriptions. */
     public static List<String> adminCommands(ClientRequest request) {
         return request instanceof ClientRequest.Apply apply
                 ? apply.batch().commands().stream()
-                        .filter(command -> isAdminCommand(command))
-                        .map(command -> command.getClass().getSimpleName() + " " + command.queue())
+                        .filter(command -> isAdminCommand(command) || changesSubscriptions(command))
+                        .map(CommandChecks::describe)
                         .toList()
                 : List.of();
+    }
+
+    private static boolean changesSubscriptions(Command command) {
+        return command instanceof Subscribe || command instanceof Unsubscribe;
+    }
+
+    private static String describe(Command command) {
+        var text = new StringBuilder(command.getClass().getSimpleName() + " " + command.queue());
+        if (changesSubscriptions(command)) {
+            command.forEachOtherQueue(subscriber -> text.append(' ').append(subscriber));
+        }
+        return text.toString();
     }
 
     private static boolean isAdminCommand(Command command) {

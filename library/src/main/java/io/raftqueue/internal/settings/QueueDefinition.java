@@ -1,8 +1,11 @@
 package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
+import io.raftqueue.Subscription;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.text.FilterText;
 import java.util.List;
 import java.util.Map;
 
@@ -10,8 +13,9 @@ import java.util.Map;
  * Everything that is configured for a queue: its settings, and what SQS clients set beyond them.
  *
  * @param labels SQS tags and attributes that do not affect the queue's behavior
+ * @param subscriptions empty unless the queue is a topic; always empty on a client
  */
-public record QueueDefinition(Settings settings, Map<String, String> labels) {
+public record QueueDefinition(Settings settings, Map<String, String> labels, List<Subscription> subscriptions) {
     /** A data directory from which definitions can be read. */
     public interface Source {
         /** Returns the definitions of all queues, sorted by name. */
@@ -19,11 +23,23 @@ public record QueueDefinition(Settings settings, Map<String, String> labels) {
     }
 
     public static QueueDefinition of(QueueSettings settings) {
-        return new QueueDefinition(SettingValues.withPublic(Settings.INITIAL, settings), Map.of());
+        return new QueueDefinition(SettingValues.withPublic(Settings.INITIAL, settings), Map.of(), List.of());
     }
 
     public static QueueDefinition of(ReplicatedQueueStats queue) {
-        return new QueueDefinition(queue.settings(), queue.metadata().labels());
+        return new QueueDefinition(
+                queue.settings(),
+                queue.metadata().labels(),
+                queue.topic().subscribers().stream()
+                        .map(each -> subscription(each.subscriber()))
+                        .toList());
+    }
+
+    /** Returns the public form of a stored subscription. */
+    public static Subscription subscription(Subscriber subscriber) {
+        return Subscription.of(subscriber.queue())
+                .filter(FilterText.format(subscriber.filter()))
+                .dropWhenFull(subscriber.dropWhenFull());
     }
 
     /** Whether it is an SQS FIFO queue. */

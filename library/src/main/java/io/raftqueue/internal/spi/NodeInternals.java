@@ -4,7 +4,9 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.tls.NodeTls;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +49,24 @@ public interface NodeInternals {
         RawQueues raw = rawQueues();
         ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
         return stats != null && !stats.isFull() && stats.settings().get(Setting.TENANT_MAX_MESSAGES) > 0;
+    }
+
+    /** Returns the subscriptions and counts of a queue from local state. Never blocks. */
+    default TopicStats topic(String queue) {
+        RawQueues raw = rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
+        return stats == null ? TopicStats.NONE : stats.topic();
+    }
+
+    /** Whether the queue has subscriptions, by local state. */
+    default boolean isTopic(String queue) {
+        return !topic(queue).subscribers().isEmpty();
+    }
+
+    /** Like {@link #topic}, with the state of each subscriber. */
+    default List<SubscriberReport> subscribers(String queue) {
+        RawQueues raw = rawQueues();
+        return raw == null ? List.of() : SubscriberReport.of(queue, raw::stats, this::refusesSends);
     }
 
     /** Returns the few largest tenants of a queue from local state, to name those that have reached a limit. */

@@ -41,6 +41,18 @@ public final class FilterText {
         return terms;
     }
 
+    /** Returns the filter that has all these conditions. */
+    public static HeaderFilter parseAll(List<String> conditions) {
+        return new HeaderFilter(conditions.stream()
+                .flatMap(condition -> parse(condition).stream())
+                .toList());
+    }
+
+    /** Returns the conditions in a text that separates them by semicolons. */
+    public static List<String> conditions(String text) {
+        return split(text, ';');
+    }
+
     /** Splits at the separators that are not escaped. The parts keep their escapes. */
     private static List<String> split(String text, char separator) {
         List<String> parts = new ArrayList<>();

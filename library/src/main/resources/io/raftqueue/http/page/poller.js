@@ -28,6 +28,8 @@ export function ratesBetween(a, b) {
   };
 }
 
+const accepted = queue => queue.sent + (queue.topic?.published ?? 0);
+
 export class Poller {
   /** The latest response, or null. */
   overview = null;
@@ -109,7 +111,7 @@ export class Poller {
     for (const queue of overview.queues) {
       const previous = before?.byName.get(queue.name);
       const seconds = before && Math.max(0.5, (now.at - before.now.at) / 1000);
-      queue.in = previous ? Math.max(0, queue.sent - previous.sent) / seconds : 0;
+      queue.in = previous ? Math.max(0, accepted(queue) - accepted(previous)) / seconds : 0;
       queue.out = previous ? Math.max(0, queue.done - previous.done) / seconds : 0;
       queue.failing = previous ? Math.max(0, queue.failed - previous.failed) / seconds : 0;
     }

@@ -13,6 +13,7 @@ import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
 import {heapRefusal, updateTag} from './tag.js';
 import {tenantsView} from './tenants.js';
+import {topicPanel} from './topics.js';
 
 const PAGE_SIZE = 50;
 const SPAN = 15 * 60_000;
@@ -41,6 +42,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   const tag = h('span', {class: 'tag'});
   const refusal = h('p', {class: 'error-text', role: 'status'});
   const facts = h('p', {class: 'facts'});
+  const subscriptions = topicPanel(name);
   const redrives = redriveList(name, () => state === 'dead' || state === SEARCH ? refresh() : poller.pollNow());
   const tabs = [...Object.keys(STATES), TENANTS, SEARCH, SETTINGS].map(tabState => {
     const number = h('b', {});
@@ -64,6 +66,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     h('div', {class: 'charts'}, charts.map(item => item.element)),
     refusal,
     facts,
+    subscriptions.element,
     redrives.element,
     h('nav', {class: 'tabs', 'aria-label': 'Messages by state'}, tabs.map(tab => tab.link)),
     body);
@@ -120,10 +123,11 @@ export function queueView(name, initialState, initialParams, poller, back) {
   }
 
   function removeQueue() {
-    const {ready, leased, delayed, dead} = queue();
+    const {ready, leased, delayed, dead, topic} = queue();
     dialog({
       title: `Delete ${name} with ${pluralize(ready + leased + delayed + dead, 'message')}?`,
-      content: [h('p', {}, 'This permanently deletes its settings and all its messages, including leased ones.')],
+      content: [h('p', {}, 'This permanently deletes its settings and all its messages, including leased ones.',
+        topic && ` It also ends ${pluralize(topic.subscribers.length, 'subscription')}; the subscribers keep their messages.`)],
       action: 'Delete queue',
       danger: true,
       onSubmit: async () => {
@@ -298,11 +302,15 @@ export function queueView(name, initialState, initialParams, poller, back) {
     }
     const {at} = poller.overview.now;
     if (at !== points.at(-1)?.at) {
-      points = points.filter(point => at - point.at < SPAN);
-      points.push({at, sent: stats.in, done: stats.out, ready: stats.ready});
+      // The node's history has only the messages that a queue stored, and none that it forwarded.
+      points = points.filter(point => at - point.at < SPAN && (point.polled || !stats.topic));
+      points.push({at, sent: stats.in, done: stats.out, ready: stats.ready, polled: true});
     }
     charts.forEach(item => item.show(points));
     updateTag(tag, stats);
+    subscriptions.update(stats, poller.overview.queues);
+    // A pause does not stop forwarding.
+    pause.hidden ||= stats.topic != null && !stats.paused && stats.ready + stats.leased + stats.delayed === 0;
     redrives.update(roles.includes('admin'), state === 'dead');
     // The issues above the view name only the largest of the affected queues.
     const reported = poller.overview.troubles.some(issue => issue.kind.endsWith('-refused') && issue.queues.includes(name));
@@ -313,7 +321,8 @@ export function queueView(name, initialState, initialParams, poller, back) {
       + `${stats.blocked ? ` · ${count(stats.blocked)} blocked by their group` : ''}`
       + `${stats.heldBackBy ? ` · held back by ${stats.heldBackBy}` : ''}`
       + `${stats.failing ? ` · ${rate(stats.failing)} failed/s` : ''}`
-      + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
+      + (stats.topic ? ` · ${count(stats.topic.published)} published · ${count(stats.topic.unmatched)} matched no filter`
+        : ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`));
     for (const tab of tabs) {
       tab.link.hidden = tab.tabState === TENANTS && state !== TENANTS && !stats.usesTenants;
       setAttr(tab.link, 'aria-current', tab.tabState === state ? 'page' : null);

@@ -10,10 +10,13 @@ export function heapRefusal(queue) {
     + 'Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap.';
 }
 
+const topicTrouble = topic => topic?.blocking.length ? `topic blocked by ${topic.blocking[0]}`
+  : topic?.dropping.length ? `topic drops for ${topic.dropping[0]}` : null;
+
 /** Shows the most severe state of the queue. */
 export function updateTag(tag, queue) {
-  const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused ? 'sends refused' : queue.full ? 'full' : null;
-  setText(tag, critical ?? (queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : ''));
+  const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused ? 'sends refused' : queue.full ? 'full' : topicTrouble(queue.topic);
+  setText(tag, critical ?? (queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : queue.topic ? 'topic' : ''));
   setAttr(tag, 'title', heapRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
   setAttr(tag, 'class', critical ? 'tag critical' : 'tag');
 }

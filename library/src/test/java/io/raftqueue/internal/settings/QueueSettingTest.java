@@ -163,7 +163,7 @@ class QueueSettingTest {
     }
 
     private static List<QueueSetting> shown(Settings settings) {
-        return new QueueDefinition(settings, Map.of()).shown();
+        return new QueueDefinition(settings, Map.of(), List.of()).shown();
     }
 
     private static String text(QueueSetting row, long value) {

@@ -306,6 +306,8 @@ final class GuardedBeans implements InvocationHandler {
         Operation operation = switch (method) {
             case "changeSetting", "resetSetting", "extendTimeToLive" -> Operation.CONFIGURE;
             case "send", "cancel" -> Operation.SEND;
+            case "subscribe", "unsubscribe" -> Operation.SUBSCRIBE;
+            case "convertToTopic" -> Operation.CONVERT;
             default -> Operation.MANAGE;
         };
         operation.authorize(caller(client, queue, method), queue, null);

@@ -150,7 +150,9 @@ final class EveryInterface implements AutoCloseable {
         String[] types = Stream.of(arguments)
                 .map(argument -> argument instanceof Long
                         ? "long"
-                        : argument instanceof Integer ? "int" : String.class.getName())
+                        : argument instanceof Integer
+                                ? "int"
+                                : argument instanceof Boolean ? "boolean" : String.class.getName())
                 .toArray(String[]::new);
         try {
             connect(client).invoke(bean, operation, new MarshalledObject<>(arguments), types, null);

@@ -12,6 +12,7 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.CurrentAccess;
@@ -144,6 +145,9 @@ class SameAccessEverywhereTest {
                 facts.add("deleted");
             } else {
                 queue.settings().forEach((setting, value) -> facts.add(setting + "=" + value));
+                queue.subscriptions()
+                        .forEach(each ->
+                                facts.add("subscriber:" + each.subscription().queue()));
                 Stream.of(queue, holder)
                         .flatMap(each -> each.deadLetters().redrives().stream())
                         .filter(RedriveStatus::hasEnded)
@@ -308,6 +312,26 @@ class SameAccessEverywhereTest {
                                     + (target == null ? "'" : "','DestinationArn':'" + ARN + target + "'"));
         }
 
+        Row subscribe(String subscriber) {
+            return given(subject -> subject.queue.convertToTopic(List.of(Subscription.of("first"))))
+                    .http("PUT ~/subscriptions/" + subscriber)
+                    .java(queue -> queue.addSubscription(Subscription.of(subscriber)))
+                    .jmx("subscribe", subscriber, "*", true);
+        }
+
+        Row unsubscribe(String subscriber) {
+            return given(subject -> subject.queue.convertToTopic(List.of(Subscription.of(subscriber))))
+                    .http("DELETE ~/subscriptions/" + subscriber)
+                    .java(queue -> queue.removeSubscription(subscriber))
+                    .jmx("unsubscribe", subscriber);
+        }
+
+        Row convert(String subscriber) {
+            return http("POST ~/subscriptions:convert {'subscriptions':[{'queue':'" + subscriber + "'}]}")
+                    .java(queue -> queue.convertToTopic(List.of(Subscription.of(subscriber))))
+                    .jmx("convertToTopic", subscriber);
+        }
+
         Row deadLetterQueue(String target) {
             return set(
                     "deadLetterQueue",
@@ -412,6 +436,12 @@ class SameAccessEverywhereTest {
                         .java(RaftQueue::purge)
                         .jmx("purge")
                         .sqs("PurgeQueue", ""),
+                served("purge a tenant", ADMINS, "-e:ready")
+                        .given(subject ->
+                                subject.queue.send("e", SendOptions.none().tenant("acme")))
+                        .http("DELETE ~/tenants/acme")
+                        .java(queue -> queue.purgeTenant("acme"))
+                        .jmx("purgeTenant", "acme"),
                 served("delete dead letters", ADMINS, "-a:dead")
                         .http("DELETE ~/messages?state=dead")
                         .http("POST ~/dead-letters:delete?ids=#a")
@@ -518,8 +548,24 @@ class SameAccessEverywhereTest {
                         .deadLetterQueue("$queue"));
     }
 
+    static Stream<Row> subscribing() {
+        return Stream.of(
+                served("subscribe", ADMINS, "+subscriber:shop-mail").subscribe("shop-mail"),
+                served("subscribe another team's queue", OPS, "+subscriber:payroll")
+                        .subscribe("payroll"),
+                served("unsubscribe", ADMINS, "-subscriber:shop-mail").unsubscribe("shop-mail"),
+                served("unsubscribe another team's queue", OPS, "-subscriber:payroll")
+                        .unsubscribe("payroll"),
+                served("convert", ADMINS, "+subscriber:shop-mail").convert("shop-mail"),
+                served("convert for another team's queue", OPS, "+subscriber:payroll")
+                        .convert("payroll"),
+                refused("subscribe to a queue in use", Outcome.INVALID)
+                        .subscribe("shop-mail")
+                        .given(subject -> {}));
+    }
+
     static Stream<Row> rows() {
-        return Stream.of(sending(), receiving(), managing(), redriving(), configuring())
+        return Stream.of(sending(), receiving(), managing(), redriving(), configuring(), subscribing())
                 .flatMap(rows -> rows);
     }
 

@@ -6,6 +6,8 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Principal;
@@ -70,6 +72,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
                 .filter(queue -> moved.getOrDefault(queue.name(), 0L) > 0)
                 .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))
                 .collect(Collectors.toSet());
+        TopicHealth topics = TopicHealth.of(node, queues);
         // Without a leader nothing can be consumed, and a dead-letter queue needs no consumers.
         issues.addAll(QueueHealth.of(
                 queues,
@@ -77,7 +80,8 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
                         ? Duration.ZERO
                         : history.idleTime(queue),
                 diagnostics::of,
-                this::refusesSends));
+                this::refusesSends,
+                topics));
         issues.addAll(QueueHealth.ofDeadLetterQueues(
                 queues,
                 queue -> seesDeadLetterQueue(principal, queue) ? moved.getOrDefault(queue.name(), 0L) : 0,
@@ -86,6 +90,10 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
         JsonText.writeObjects(json, "queues", queues, (out, queue) -> {
             writeQueue(out, queue);
+            out.writeBooleanField("full", QueueHealth.isFull(queue) && !topics.isTopic(queue));
+            if (topics.isTopic(queue)) {
+                writeTopic(out, NodeInternals.of(node).topic(queue.name()), topics.subscribers(queue));
+            }
             if (seesDeadLetterQueue(principal, queue)) {
                 out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
                 out.writeNumberField("deadMoved", moved.getOrDefault(queue.name(), 0L));
@@ -162,7 +170,6 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         json.writeStringField("oldestAge", queue.oldestAgeMillis() + "ms");
         json.writeNumberField("sent", queue.sent());
         json.writeNumberField("done", queue.acked() + queue.taken());
-        json.writeBooleanField("full", QueueHealth.isFull(queue));
         json.writeNumberField("blocked", queue.blocked());
         json.writeNumberField("failed", queue.failed());
         json.writeBooleanField("paused", queue.settings().paused());
@@ -180,6 +187,25 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             json.writeBooleanField("usesTenants", true);
         }
         writeRedrives(json, NodeInternals.of(node).runningRedrives(queue.name()));
+    }
+
+    /** Leaves out the filters, which may be long. */
+    private static void writeTopic(JsonGenerator json, TopicStats topic, List<SubscriberReport> subscribers)
+            throws IOException {
+        json.writeObjectFieldStart("topic");
+        json.writeNumberField("published", topic.published());
+        json.writeNumberField("unmatched", topic.unmatched());
+        JsonText.writeStrings(json, "subscribers", names(subscribers, subscriber -> true));
+        JsonText.writeStrings(json, "blocking", names(subscribers, SubscriberReport::blocks));
+        JsonText.writeStrings(json, "dropping", names(subscribers, SubscriberReport::drops));
+        json.writeEndObject();
+    }
+
+    private static List<String> names(List<SubscriberReport> subscribers, Predicate<SubscriberReport> selected) {
+        return subscribers.stream()
+                .filter(selected)
+                .map(each -> each.stats().queue())
+                .toList();
     }
 
     private static void writeRedrives(JsonGenerator json, List<RedriveStatus> running) throws IOException {

@@ -5,13 +5,18 @@ import io.raftqueue.Metric;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.command.TopicStats;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.TopicMetric;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,8 +50,45 @@ public final class PrometheusExporter {
                     piece(() -> header(metric.name(), metric.counter() ? "counter" : "gauge", metric.description())));
             queueBatches.forEach(queues -> pieces.add(piece(() -> queueMetric(metric, queues))));
         }
+        NodeInternals internals = NodeInternals.of(node);
+        List<String> topics = queueBatches.stream()
+                .flatMap(List::stream)
+                .map(QueueStats::name)
+                .filter(internals::isTopic)
+                .toList();
+        for (TopicMetric<TopicStats> metric : TopicMetric.OF_TOPIC) {
+            addPieces(pieces, metric, topics, topic -> topicSample(metric, topic, "", internals.topic(topic)));
+        }
+        for (TopicMetric<SubscriberReport> metric : TopicMetric.OF_SUBSCRIPTION) {
+            addPieces(
+                    pieces,
+                    metric,
+                    topics,
+                    topic -> internals
+                            .subscribers(topic)
+                            .forEach(each -> topicSample(
+                                    metric,
+                                    topic,
+                                    ",subscriber=\"" + each.stats().queue() + '"',
+                                    each)));
+        }
         pieces.add(piece(this::serverMetrics));
         return pieces;
+    }
+
+    private void addPieces(
+            List<Supplier<String>> pieces, TopicMetric<?> metric, List<String> topics, Consumer<String> writer) {
+        if (!topics.isEmpty()) {
+            pieces.add(
+                    piece(() -> header(metric.name(), metric.counter() ? "counter" : "gauge", metric.description())));
+            topics.forEach(topic -> pieces.add(piece(() -> writer.accept(topic))));
+        }
+    }
+
+    private <S> void topicSample(TopicMetric<S> metric, String topic, String moreLabels, S source) {
+        line(
+                metric.name() + "{topic=\"" + topic + '"' + moreLabels + "}",
+                number(metric.value().applyAsDouble(source)));
     }
 
     private Supplier<String> piece(Runnable writer) {

@@ -37,7 +37,8 @@ final class QueueHealth {
             List<QueueStats> queues,
             Function<QueueStats, Duration> idleTime,
             Function<QueueStats, Diagnosis> diagnosis,
-            Predicate<QueueStats> sendsRefused) {
+            Predicate<QueueStats> sendsRefused,
+            TopicHealth topics) {
         var found = new ArrayList<HealthIssue>();
         var stopped = AffectedQueues.of(
                 queues.stream().filter(QueueStats::leasesRefused).toList(), QueueHealth::messages);
@@ -59,7 +60,12 @@ final class QueueHealth {
                     heapRemedy(refusing)));
         }
         found.addAll(diagnosed(queues, diagnosis));
-        var full = AffectedQueues.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
+        found.addAll(topics.issues());
+        var full = AffectedQueues.of(
+                queues.stream()
+                        .filter(queue -> isFull(queue) && !topics.coversFull(queue))
+                        .toList(),
+                QueueStats::depth);
         if (full.any()) {
             found.add(full.issue(
                     "queue-full",
@@ -69,7 +75,8 @@ final class QueueHealth {
         }
         var unconsumed = AffectedQueues.of(
                 queues.stream()
-                        .filter(queue -> isUnconsumed(queue, idleTime.apply(queue), diagnosis))
+                        .filter(queue ->
+                                !topics.isTopic(queue) && isUnconsumed(queue, idleTime.apply(queue), diagnosis))
                         .toList(),
                 QueueStats::depth);
         if (unconsumed.any()) {
@@ -78,6 +85,20 @@ final class QueueHealth {
                     false,
                     "No consumers on " + unconsumed.names() + ": " + unconsumed.count("message") + " waiting",
                     "Check that the workers are running."));
+        }
+        var holding = AffectedQueues.of(
+                queues.stream()
+                        .filter(queue -> topics.isTopic(queue) && isUnconsumed(queue, idleTime.apply(queue), diagnosis))
+                        .toList(),
+                QueueStats::depth);
+        if (holding.any()) {
+            String topic = holding.first().get(0);
+            found.add(holding.issue(
+                    "topic-holds",
+                    false,
+                    holding.count("message") + " in " + holding.names()
+                            + " reached no subscriber: a topic does not forward what it already holds",
+                    "\"queue move " + topic + " " + topic + "\" passes them on. Or receive or purge them."));
         }
         var dead = AffectedQueues.of(
                 queues.stream().filter(queue -> queue.dead() > 0).toList(), QueueStats::dead);

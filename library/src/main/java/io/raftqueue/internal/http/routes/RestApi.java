@@ -16,7 +16,9 @@ public record RestApi(RaftNode node) implements Protocol {
         new CommentRoutes(node, server.accessControl(), server.baseUrl()).addTo(routes);
         var reports = new QueueReports(node);
         new AdminRoutes(node, server.inFlight(), server.accessControl(), reports).addTo(routes);
-        new QueueRoutes(node, server.blocking(), reports).addTo(routes);
+        var queues = new QueueRoutes(node, server.blocking(), reports);
+        queues.addTo(routes);
+        new SubscriptionRoutes(node, queues, server.accessControl()).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
         ClientEndpoint clients =
                 server.accessControl().hasAccessFile() ? NodeInternals.of(node).clientService() : null;

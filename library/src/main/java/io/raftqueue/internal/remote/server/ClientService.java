@@ -164,7 +164,7 @@ public final class ClientService implements ClientEndpoint {
             return backend.tenants(get.queue(), get.limit(), deadline(backend))
                     .thenApply(found -> responses.only(new Result.Tenants(found)));
         } else if (request instanceof ClientRequest.GetSubscribers get) {
-            CommandChecks.check(permissions, ClientRole.BROWSE, get.queue());
+            CommandChecks.checkStatsAccess(permissions, get.queue());
             return backend.subscribers(get.queue(), deadline(backend))
                     .thenApply(found -> responses.only(new Result.Subscribers(found)));
         }

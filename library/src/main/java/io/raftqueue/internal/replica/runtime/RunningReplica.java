@@ -39,6 +39,7 @@ import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.DeadLetterMonitor;
+import io.raftqueue.internal.replica.status.DropMonitor;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
@@ -94,6 +95,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor(this::largestTenants);
+    private final DropMonitor drops = new DropMonitor();
     private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
 
     /** Confined to the thread of the event log. */
@@ -162,9 +164,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         QueueStatsTable.Changes changes = queueStatsTable().changesSince(monitoredVersion);
         if (changes.complete() || !changes.deleted().isEmpty()) {
             fullQueues.forget(queue -> queueStats(queue) == null);
+            drops.forget(queue -> queueStats(queue) == null);
             deadLetters.forget(queue -> queueStats(queue) == null);
         }
         fullQueues.check(status, changes.changed(), now);
+        drops.check(status.ready(), changes.changed(), now);
         deadLetters.check(status, changes.changed(), now);
         monitoredVersion = changes.version();
     }

@@ -4,7 +4,7 @@
  *
  * <p>The Raft thread publishes a {@code ReplicaView} through {@code PublishedStatus}, which adds {@code Readiness},
  * {@code NodeMetrics} and {@code StateHashes}. {@code ClusterEventLog}, {@code ClockSkewMonitor},
- * {@code FullQueueMonitor} and {@code DeadLetterMonitor} log changes.
+ * {@code FullQueueMonitor}, {@code DropMonitor} and {@code DeadLetterMonitor} log changes.
  *
  * <p>Invariant: reading the status never waits for the Raft thread, so a stalled node can still report its stall.
  */

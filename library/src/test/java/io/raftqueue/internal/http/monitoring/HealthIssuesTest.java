@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
+import io.raftqueue.Subscription;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.SampleStatus;
 import java.time.Duration;
 import java.util.List;
@@ -47,7 +50,13 @@ class HealthIssuesTest {
     }
 
     private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
-        return QueueHealth.of(List.of(queues), queue -> idleTime, queue -> Diagnosis.HEALTHY, queue -> false).stream()
+        return QueueHealth.of(
+                        List.of(queues),
+                        queue -> idleTime,
+                        queue -> Diagnosis.HEALTHY,
+                        queue -> false,
+                        TopicHealth.NONE)
+                .stream()
                 .map(HealthIssue::description)
                 .toList();
     }
@@ -63,12 +72,33 @@ class HealthIssuesTest {
     }
 
     @Test
+    void aTopicWithOldMessagesNeedsAMoveAndNoConsumers() {
+        try (RaftNode node = RaftNode.temporary()) {
+            node.queue("orders", PayloadCodec.string()).addSubscription(Subscription.of("billing"));
+            List<QueueStats> queues = List.of(queue("orders", 5, 0, 120_000, defaults -> defaults.maxMessages(5)));
+
+            assertThat(QueueHealth.of(
+                            queues,
+                            queue -> Duration.ofHours(1),
+                            queue -> Diagnosis.HEALTHY,
+                            queue -> false,
+                            TopicHealth.of(node, queues)))
+                    .singleElement()
+                    .satisfies(issue -> assertThat(issue.remedy()).contains("queue move orders orders"));
+        }
+    }
+
+    @Test
     void refusedSendsNameOnlyTheirQueue() {
         List<QueueStats> queues = List.of(
                 queue("healthy", 9, 0, 0, defaults -> defaults), queue("reminders", 5, 0, 0, defaults -> defaults));
 
         assertThat(QueueHealth.of(
-                        queues, queue -> Duration.ZERO, queue -> Diagnosis.HEALTHY, queue -> queue.depth() == 5))
+                        queues,
+                        queue -> Duration.ZERO,
+                        queue -> Diagnosis.HEALTHY,
+                        queue -> queue.depth() == 5,
+                        TopicHealth.NONE))
                 .singleElement()
                 .satisfies(issue -> {
                     assertThat(issue.critical()).isTrue();
@@ -131,10 +161,20 @@ class HealthIssuesTest {
         QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
         var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null, TenantLimits.NONE);
 
-        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(59), queue -> heldBack, queue -> false))
+        assertThat(QueueHealth.of(
+                        List.of(limited),
+                        queue -> Duration.ofMinutes(59),
+                        queue -> heldBack,
+                        queue -> false,
+                        TopicHealth.NONE))
                 .extracting(HealthIssue::description)
                 .containsExactly("mails is held back by rateLimit=1/h: 7 messages waiting");
-        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(62), queue -> heldBack, queue -> false))
+        assertThat(QueueHealth.of(
+                        List.of(limited),
+                        queue -> Duration.ofMinutes(62),
+                        queue -> heldBack,
+                        queue -> false,
+                        TopicHealth.NONE))
                 .extracting(HealthIssue::kind)
                 .containsExactly("nobody-takes");
     }

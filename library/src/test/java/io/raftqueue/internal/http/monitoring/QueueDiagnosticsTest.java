@@ -107,7 +107,9 @@ class QueueDiagnosticsTest {
                 0,
                 0,
                 now.settings());
-        return QueueHealth.of(List.of(aged), queue -> Duration.ofHours(1), diagnostics::of, queue -> false).stream()
+        return QueueHealth.of(
+                        List.of(aged), queue -> Duration.ofHours(1), diagnostics::of, queue -> false, TopicHealth.NONE)
+                .stream()
                 .map(HealthIssue::description)
                 .toList();
     }

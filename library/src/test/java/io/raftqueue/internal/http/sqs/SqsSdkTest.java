@@ -9,6 +9,7 @@ import static software.amazon.awssdk.services.sqs.model.MessageSystemAttributeNa
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Instant;
@@ -486,5 +487,64 @@ class SqsSdkTest {
         assertThat(one(url).body()).isEqualTo("b");
         send(url, moved.body(), "a", moved.attributesAsStrings().get("MessageDeduplicationId"));
         assertThat(one(url).body()).isEqualTo("a");
+    }
+
+    private static void subscribe(String topic, Subscription subscription) {
+        node.queue(topic, PayloadCodec.string()).addSubscription(subscription);
+    }
+
+    @Test
+    void aTopicForwardsByMessageAttributesAndNamesAFullSubscriber() {
+        String topic = create(name, Map.of());
+        String billing = create(name + "-billing", Map.of());
+        String emails = create(name + "-emails", Map.of());
+        subscribe(name, Subscription.of(name + "-billing").where("cents", "990"));
+        subscribe(name, Subscription.of(name + "-emails"));
+        Map<String, MessageAttributeValue> attributes = Map.of("cents", text("Number", "990"));
+
+        sqs.sendMessage(r -> r.queueUrl(topic).messageBody("a").messageAttributes(attributes));
+        assertThat(sqs.sendMessageBatch(r -> r.queueUrl(topic).entries(entry("1", "b"), entry("2", "c")))
+                        .successful())
+                .hasSize(2);
+
+        assertThat(one(billing).messageAttributes()).isEqualTo(attributes);
+        assertThat(receive(emails, 20)).map(Message::body).containsExactly("a", "b", "c");
+        assertThat(receive(topic, 0)).isEmpty();
+        node.queue(name + "-emails", PayloadCodec.string()).changeSettings(Map.of("maxMessages", "3"));
+        assertThatThrownBy(() -> send(topic, "d")).hasMessageContaining("subscriber " + name + "-emails of topic");
+        assertThatThrownBy(() -> sqs.sendMessageBatch(r -> r.queueUrl(topic).entries(entry("1", "d"))))
+                .hasMessageContaining("subscriber " + name + "-emails of topic");
+    }
+
+    @Test
+    void aFifoTopicDeduplicatesAndKeepsGroups() {
+        String topic = create(name + ".fifo", Map.of("FifoQueue", "true"));
+        String billing = create(name + "-billing.fifo", Map.of("FifoQueue", "true"));
+        subscribe(name + ".fifo", Subscription.of(name + "-billing.fifo"));
+
+        assertThat(send(topic, "a", "g", "1").messageId())
+                .isEqualTo(send(topic, "a", "g", "1").messageId());
+        send(topic, "b", "g", "2");
+
+        assertThat(receive(billing, 20))
+                .map(message ->
+                        message.body() + " " + message.attributesAsStrings().get("MessageGroupId") + " "
+                                + message.attributesAsStrings().get("MessageDeduplicationId"))
+                .containsExactly("a g 1", "b g 2");
+    }
+
+    @Test
+    void aTopicGetsNoDeadLettersAndNoMoveTask() {
+        String arn = "arn:aws:sqs:us-east-1:000000000000:" + name;
+        subscribe(name, Subscription.of(name + "-billing"));
+        create(name + "-dead", Map.of());
+        String policy = "{\"maxReceiveCount\":1,\"deadLetterTargetArn\":\"" + arn;
+        String source = create(name + "-source", Map.of("RedrivePolicy", policy + "-dead\"}"));
+
+        assertThatThrownBy(() -> set(source, "RedrivePolicy", policy + "\"}"))
+                .hasMessageContainingAll(name + " is a topic", "Status Code: 400");
+        assertThatThrownBy(() ->
+                        sqs.startMessageMoveTask(r -> r.sourceArn(arn + "-dead").destinationArn(arn)))
+                .hasMessageContainingAll(name + " is a topic", "Status Code: 400");
     }
 }

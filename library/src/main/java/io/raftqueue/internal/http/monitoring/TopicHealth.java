@@ -1,0 +1,91 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The topics among some queues, and the health issues of their subscribers. */
+final class TopicHealth {
+    static final TopicHealth NONE = new TopicHealth();
+
+    private static final int MAX_ISSUES = 5;
+
+    private final Map<String, List<SubscriberReport>> byTopic = new LinkedHashMap<>();
+    private final Set<String> fullSubscribers = new HashSet<>();
+
+    private TopicHealth() {}
+
+    static TopicHealth of(RaftNode node, List<QueueStats> queues) {
+        var topics = new TopicHealth();
+        NodeInternals internals = NodeInternals.of(node);
+        for (QueueStats queue : queues) {
+            List<SubscriberReport> subscribers = internals.subscribers(queue.name());
+            if (!subscribers.isEmpty()) {
+                topics.byTopic.put(queue.name(), subscribers);
+                subscribers.stream()
+                        .filter(SubscriberReport::full)
+                        .forEach(full -> topics.fullSubscribers.add(full.stats().queue()));
+            }
+        }
+        return topics;
+    }
+
+    /** Returns none unless the queue is a topic. */
+    List<SubscriberReport> subscribers(QueueStats queue) {
+        return byTopic.getOrDefault(queue.name(), List.of());
+    }
+
+    boolean isTopic(QueueStats queue) {
+        return byTopic.containsKey(queue.name());
+    }
+
+    /** Whether it would mislead to report the queue as full: a topic never is, and a subscriber has an issue of its own. */
+    boolean coversFull(QueueStats queue) {
+        return isTopic(queue) || fullSubscribers.contains(queue.name());
+    }
+
+    /** Returns an issue for each of the first subscribers that block, and then for those that drop. */
+    List<HealthIssue> issues() {
+        var found = new ArrayList<HealthIssue>();
+        byTopic.forEach((topic, subscribers) -> subscribers.stream()
+                .filter(subscriber -> subscriber.blocks() || subscriber.drops())
+                .forEach(subscriber -> found.add(issue(topic, subscriber))));
+        found.sort(Comparator.comparing(issue -> !issue.critical()));
+        if (found.size() > MAX_ISSUES) {
+            int more = found.size() - MAX_ISSUES;
+            found.subList(MAX_ISSUES, found.size()).clear();
+            found.add(HealthIssue.ofNode(
+                    "more-subscribers",
+                    false,
+                    "Further subscribers block or drop: " + more,
+                    "The list of queues marks their topics."));
+        }
+        return found;
+    }
+
+    private static HealthIssue issue(String topic, SubscriberReport subscriber) {
+        String queue = subscriber.stats().queue();
+        String remedy = "Consume or purge its messages, or raise its limits (\"queue set " + queue + "\").";
+        String description = "Subscriber " + queue + " is full, and ";
+        if (subscriber.heapFull()) {
+            description = "Subscriber " + queue + " has used up its share of the heap, and blocks those sends to topic "
+                    + topic + " that need heap";
+            remedy = "Consume or purge its messages, unsubscribe it, or give all nodes more heap.";
+        } else if (subscriber.blocks()) {
+            description += "blocks sends to topic " + topic;
+            remedy += " With dropWhenFull, it would miss messages instead.";
+        } else {
+            description += "misses messages of topic " + topic;
+        }
+        String kind = subscriber.blocks() ? "subscriber-blocks" : "subscriber-drops";
+        return new HealthIssue(kind, subscriber.blocks(), description, remedy, List.of(queue), 0);
+    }
+}

@@ -1,0 +1,52 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.command.SubscriberStats;
+import io.raftqueue.internal.command.TopicStats;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+
+/** The definition of a metric that every topic has, or every subscription. */
+public record TopicMetric<S>(String name, String description, ToDoubleFunction<S> value) {
+    /** These have the label {@code topic}. */
+    public static final List<TopicMetric<TopicStats>> OF_TOPIC = List.of(
+            new TopicMetric<>(
+                    "raftqueue_topic_published_total",
+                    "Messages that the topic accepted: its rate is the publish throughput",
+                    TopicStats::published),
+            new TopicMetric<>(
+                    "raftqueue_topic_unmatched_total",
+                    "Published messages that matched no subscriber's filter: nobody gets them",
+                    TopicStats::unmatched));
+
+    /** These have the labels {@code topic} and {@code subscriber}. */
+    public static final List<TopicMetric<SubscriberReport>> OF_SUBSCRIPTION = List.of(
+            counter(
+                    "forwarded",
+                    "Messages that the subscriber got: its queue has the backlog",
+                    SubscriberStats::forwarded),
+            counter(
+                    "dropped",
+                    "Messages that the subscriber missed because it was full: add consumers, or raise its limits",
+                    SubscriberStats::dropped),
+            counter(
+                    "refused",
+                    "Messages that the subscriber's settings refused: their sends failed, and no subscriber got them",
+                    SubscriberStats::refused),
+            new TopicMetric<>(
+                    "raftqueue_subscription_blocking",
+                    "1 if the subscriber refuses sends to the topic: it is full, or has used up its share of the heap",
+                    report -> report.blocks() ? 1 : 0));
+
+    private static TopicMetric<SubscriberReport> counter(
+            String name, String description, ToDoubleFunction<SubscriberStats> value) {
+        return new TopicMetric<>(
+                "raftqueue_subscription_" + name + "_total",
+                description,
+                report -> value.applyAsDouble(report.stats()));
+    }
+
+    public boolean counter() {
+        return name.endsWith("_total");
+    }
+}
