@@ -4,6 +4,7 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.internal.http.json.ExportLine;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
+import io.raftqueue.internal.http.json.SubscriptionJson;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.spi.ExportSource;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -56,7 +57,9 @@ final class ExportCommand implements Callable<Integer> {
             description = "Export only this queue. Can be repeated.")
     private Set<String> queues = Set.of();
 
-    @Option(names = "--settings", description = "Also export the queue settings, for \"queue import --settings\".")
+    @Option(
+            names = "--settings",
+            description = "Also export the settings and subscriptions, for \"queue import --settings\".")
     private boolean withSettings;
 
     @Spec
@@ -133,13 +136,34 @@ final class ExportCommand implements Callable<Integer> {
 
     private void writeSettings(Map<String, QueueDefinition> settings, OutputStream out) throws IOException {
         for (Map.Entry<String, QueueDefinition> queue : settings.entrySet()) {
-            if (isSelected(queue.getKey())) {
-                String line = JsonText.object(json -> {
-                    json.writeStringField("queue", queue.getKey());
-                    SettingsJson.write(json, "queueSettings", queue.getValue());
-                });
-                out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            if (!isSelected(queue.getKey())) {
+                continue;
+            }
+            writeLine(queue.getKey(), json -> SettingsJson.write(json, "queueSettings", queue.getValue()), out);
+            // In a settings line of their own, which an import without topics skips or rejects, and never stores as a
+            // message.
+            if (!queue.getValue().subscriptions().isEmpty()) {
+                writeLine(
+                        queue.getKey(),
+                        json -> {
+                            json.writeObjectFieldStart("queueSettings");
+                            JsonText.writeObjects(
+                                    json,
+                                    SubscriptionJson.LIST,
+                                    queue.getValue().subscriptions(),
+                                    SubscriptionJson::write);
+                            json.writeEndObject();
+                        },
+                        out);
             }
         }
+    }
+
+    private static void writeLine(String queue, JsonText.Fields fields, OutputStream out) throws IOException {
+        String line = JsonText.object(json -> {
+            json.writeStringField("queue", queue);
+            fields.write(json);
+        });
+        out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -28,6 +28,7 @@ import picocli.CommandLine.Mixin;
             "       queue send|receive|peek|tail|search|work QUEUE ...",
             "       queue list|set|dead|errors|requeue|move|purge|delete ...",
             "       queue edit|release|remove QUEUE ID, queue consumers|tenants QUEUE",
+            "       queue subscribe|unsubscribe TOPIC QUEUE, queue subscriptions TOPIC",
             "       queue context|completion"
         },
         description = "Run a node of RaftQueue, a durable FIFO queue replicated with Raft, with HTTP and JMX "

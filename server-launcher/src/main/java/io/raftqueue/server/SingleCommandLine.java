@@ -8,6 +8,7 @@ import io.raftqueue.server.client.admin.BackupCommand;
 import io.raftqueue.server.client.admin.MembersCommand;
 import io.raftqueue.server.client.admin.MessageCommands;
 import io.raftqueue.server.client.admin.QueueCommands;
+import io.raftqueue.server.client.admin.SubscriptionCommands;
 import io.raftqueue.server.client.admin.TenantsCommand;
 import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
@@ -67,6 +68,9 @@ final class SingleCommandLine implements ServerOptions.Program {
             MessageCommands.Remove.class,
             MessageCommands.Consumers.class,
             TenantsCommand.class,
+            SubscriptionCommands.Subscribe.class,
+            SubscriptionCommands.ListSubscriptions.class,
+            SubscriptionCommands.Unsubscribe.class,
             QueueCommands.Move.class,
             QueueCommands.Purge.class,
             QueueCommands.Delete.class,

@@ -112,6 +112,12 @@ public final class QueueCommands {
                 remarks.add("held back by "
                         + Output.escapeControls(overview.path("heldBackBy").asText()));
             }
+            JsonNode topic = overview.path("topic");
+            if (topic.isObject()) {
+                remarks.add("topic");
+                topic.path("blocking").forEach(name -> remarks.add("blocked by " + name.asText()));
+                topic.path("dropping").forEach(name -> remarks.add("drops for " + name.asText()));
+            }
             if (overview.has("redriving")) {
                 remarks.add("redriving");
             }
@@ -369,7 +375,14 @@ public final class QueueCommands {
                     + stats.path("leased").asLong()
                     + stats.path("delayed").asLong()
                     + stats.path("dead").asLong();
-            question.confirm("remove queue " + queue + " with " + count + " messages?");
+            NodeClient.Response listing = question.isAnswered()
+                    ? null
+                    : client.get(ClusterClient.queue(queue) + "/subscriptions").execute();
+            int subscriptions = listing != null && listing.isSuccess()
+                    ? listing.json().path("subscriptions").size()
+                    : 0;
+            question.confirm("remove queue " + queue + " with " + count + " messages"
+                    + (subscriptions == 0 ? "" : " and " + subscriptions + " subscriptions") + "?");
             var unused = client.delete(ClusterClient.queue(queue)).json();
             return 0;
         }
@@ -379,8 +392,9 @@ public final class QueueCommands {
     @Command(
             name = "move",
             customSynopsis = "queue move FROM TO [--max=N] [OPTIONS]",
-            description = "Move ready messages to another queue, in order. Each message moves atomically, so "
-                    + "none is lost or duplicated.",
+            description =
+                    "Move ready messages to another queue, in order. Each message moves atomically, so "
+                            + "none is lost or duplicated. A move from a topic to itself passes on what it still holds to its subscribers.",
             footer = {"", EXIT_CODES, "3 if there was nothing to move."})
     public static final class Move implements Callable<Integer> {
         private static final int BATCH_SIZE = 100;
@@ -408,16 +422,15 @@ public final class QueueCommands {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            if (from.equals(to)) {
-                throw CommandFailure.usage(
-                        "source and destination are both " + from + ": specify a different destination");
-            }
             SingleQueueCommand.checkMax(max, 1);
             ClusterClient.checkQueue(from);
             ClusterClient.checkName(to);
             var progress = new Progress("messages");
             try (QueueClient client = open(server, "receive,send");
                     BatchReader reader = BatchReader.open(client, from)) {
+                if (from.equals(to)) {
+                    limitToHeldMessages(client);
+                }
                 try {
                     while (moved < max && moveBatch(client, reader)) {
                         progress.update(moved);
@@ -440,6 +453,15 @@ public final class QueueCommands {
                         ? reader.signalExitCode()
                         : moved == 0 ? CommandFailure.NOT_FOUND : 0;
             }
+        }
+
+        /** Without a limit, the messages would go round for ever if the last subscriber left meanwhile. */
+        private void limitToHeldMessages(QueueClient client) throws InterruptedException {
+            if (client.subscribers(from).isEmpty()) {
+                throw CommandFailure.usage(
+                        "source and destination are both " + from + ": specify a different destination");
+            }
+            max = Math.min(max, client.counts(from).ready());
         }
 
         /** Returns false if there was nothing to move. */

@@ -99,6 +99,11 @@ final class BatchSender implements AutoCloseable {
         return client().probeKeys(queue, probe);
     }
 
+    /** Whether the queue is known to forward its sends. */
+    boolean isTopic(String queue) throws InterruptedException {
+        return !client().subscribers(queue).isEmpty();
+    }
+
     private static Outgoing unique(SendOptions options) {
         byte[] json = ("\"" + UUID.randomUUID() + "\"").getBytes(StandardCharsets.US_ASCII);
         return Outgoing.of(json, Response.JSON, options);

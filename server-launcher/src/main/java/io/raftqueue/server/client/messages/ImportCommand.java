@@ -87,7 +87,9 @@ public final class ImportCommand implements Callable<Integer> {
             description = "Import each value as it is, even if it is the output of export, receive, peek or dead.")
     private boolean raw;
 
-    @Option(names = "--settings", description = "Apply the queue settings written by \"queue export --settings\".")
+    @Option(
+            names = "--settings",
+            description = "Apply the settings and subscriptions written by \"queue export --settings\".")
     private boolean withSettings;
 
     @Mixin
@@ -130,6 +132,10 @@ public final class ImportCommand implements Callable<Integer> {
         boolean keyed;
         long bytes;
         long lastId;
+
+        /** Null until the cluster has been asked. */
+        @Nullable
+        Boolean isTopic;
 
         Batch(BatchSender sender, String queue, MessageDigest digest) {
             this.queue = queue;
@@ -206,16 +212,25 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void configure(ImportedLine parsed, long number, ImportedSettings settings) throws InterruptedException {
+    private void configure(ImportedLine parsed, long number, ImportedSettings settings)
+            throws InterruptedException, IOException {
         String queue = to != null ? to : Objects.requireNonNull(parsed.queue());
-        if (!withSettings) {
+        boolean subscribes = ImportedSettings.hasSubscriptions(parsed.message());
+        if (subscribes && (!withSettings || !queue.equals(parsed.queue()))) {
+            warn("warning: the subscriptions of " + parsed.queue()
+                    + " were skipped: --settings applies them, without --to");
+        } else if (!withSettings) {
             skippedSettings++;
         } else if (to == null && !Name.isValid(queue)) {
             rejectLine(number, "invalid queue name " + Json.quote(queue));
         } else {
             ClusterClient.checkQueue(queue);
             try {
-                settings.begin(queue, parsed.message());
+                if (subscribes) {
+                    settings.subscribeLater(queue, parsed.message());
+                } else {
+                    settings.begin(queue, parsed.message());
+                }
             } catch (IOException e) {
                 rejectLine(number, CommandFailure.oneLine(e));
             } catch (CommandFailure e) {
@@ -303,7 +318,13 @@ public final class ImportCommand implements Callable<Integer> {
         if (batch.messages.isEmpty()) {
             return;
         }
-        if (batch.keyed || again) {
+        if (to == null && isTopic(batch)) {
+            String reason =
+                    batch.queue + " is a topic here, and would forward the message to its subscribers; unless an"
+                            + " earlier run stored it, import the lines of this queue with --to=" + batch.queue
+                            + " to publish them";
+            batch.lines.forEach(line -> rejectLine(line.number(), reason));
+        } else if (batch.keyed || again) {
             store(batch, 0, batch.messages.size());
         } else {
             storeOnce(batch);
@@ -344,6 +365,17 @@ public final class ImportCommand implements Callable<Integer> {
             storeHalves(batch, 0, size);
         } else {
             store(batch, 0, size);
+        }
+    }
+
+    private boolean isTopic(Batch batch) throws InterruptedException {
+        try {
+            if (batch.isTopic == null) {
+                batch.isTopic = withRetries(() -> batch.sender.isTopic(batch.queue));
+            }
+            return batch.isTopic;
+        } catch (CommandFailure e) {
+            throw partialFailure(CommandFailure.oneLine(e));
         }
     }
 

@@ -3,16 +3,20 @@ package io.raftqueue.server.client.messages;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.Subscription;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
+import io.raftqueue.internal.http.json.SubscriptionJson;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Applies the queue settings of an export, each before or after the messages. */
+/** Applies the queue settings and subscriptions of an export, each before or after the messages. */
 final class ImportedSettings {
     /** Its target must exist, and may come later in the input. */
     private static final String DEAD_LETTER_QUEUE = QueueSetting.DEAD_LETTER_QUEUE.name();
@@ -24,9 +28,28 @@ final class ImportedSettings {
 
     private final ClusterClient cluster;
     private final Map<String, ObjectNode> byQueue = new LinkedHashMap<>();
+    private final Map<String, List<Subscription>> subscriptions = new LinkedHashMap<>();
 
     ImportedSettings(ClusterClient cluster) {
         this.cluster = cluster.retryingFor(QueueClient.RETRY_TIMEOUT);
+    }
+
+    /** Whether this part of a settings line lists the subscriptions of a topic. */
+    static boolean hasSubscriptions(byte[] json) throws IOException {
+        return new ObjectMapper().readTree(json).has(SubscriptionJson.LIST);
+    }
+
+    /**
+     * Keeps subscriptions until the end, because the topic would otherwise forward the messages that it held.
+     *
+     * @throws IOException if they are invalid
+     */
+    void subscribeLater(String topic, byte[] json) throws IOException {
+        try {
+            subscriptions.computeIfAbsent(topic, name -> new ArrayList<>()).addAll(SubscriptionJson.readAll(json));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /**
@@ -67,7 +90,23 @@ final class ImportedSettings {
                 put(entry.getKey(), entry.getValue().deepCopy().retain(DEAD_LETTER_QUEUE));
             }
         }
-        return byQueue.size();
+        for (Map.Entry<String, List<Subscription>> topic : subscriptions.entrySet()) {
+            for (Subscription subscription : topic.getValue()) {
+                subscribe(topic.getKey(), subscription);
+            }
+        }
+        return byQueue.isEmpty() ? subscriptions.size() : byQueue.size();
+    }
+
+    private void subscribe(String topic, Subscription subscription) throws InterruptedException {
+        try {
+            var unused = cluster.put(ClusterClient.queue(topic) + "/subscriptions/" + subscription.queue())
+                    .body(JsonText.object(json -> SubscriptionJson.write(json, subscription)))
+                    .json();
+        } catch (CommandFailure e) {
+            throw CommandFailure.runtime("queue " + subscription.queue() + " cannot subscribe to " + topic + ": "
+                    + CommandFailure.oneLine(e));
+        }
     }
 
     private void put(String queue, JsonNode settings) throws InterruptedException {

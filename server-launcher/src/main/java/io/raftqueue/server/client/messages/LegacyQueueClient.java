@@ -217,7 +217,8 @@ final class LegacyQueueClient implements QueueClient {
                 && retrying.get(ClusterClient.queue(to) + "/messages:find?name=" + ClusterClient.encoded(name))
                                 .execute()
                                 .status()
-                        == 404;
+                        == 404
+                && subscribers(to).isEmpty();
         String sends = "{\"sends\":[{\"queue\":" + Json.quote(to) + ","
                 + fields(Outgoing.copyOf(batch.get(0), keepsName)) + "}]}";
         try {
@@ -225,6 +226,22 @@ final class LegacyQueueClient implements QueueClient {
         } catch (CommandFailure e) {
             return List.of(CompletableFuture.failedFuture(e));
         }
+    }
+
+    @Override
+    public List<String> subscribers(String queue) throws InterruptedException {
+        ClusterClient.Request request = retrying.get(ClusterClient.queue(queue) + "/subscriptions");
+        NodeClient.Response response = request.execute();
+        if (response.status() == 403 || response.status() == 404) { // a node without topics has no such route
+            return List.of();
+        } else if (!response.isSuccess()) {
+            throw request.toFailure(response);
+        }
+        var names = new ArrayList<String>();
+        response.json()
+                .path("subscriptions")
+                .forEach(each -> names.add(each.path("queue").asText()));
+        return names;
     }
 
     @Override

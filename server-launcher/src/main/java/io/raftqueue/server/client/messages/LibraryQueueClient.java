@@ -109,8 +109,10 @@ final class LibraryQueueClient implements QueueClient {
             try {
                 return sendAll(handle, batch);
             } catch (QueueFullException e) {
-                if (e.tenant() != null || handle.node().queueStats(queue) == null) {
-                    throw e; // it is the tenant that is full, or there are too many queues
+                if (e.tenant() != null
+                        || e.subscriber() != null
+                        || handle.node().queueStats(queue) == null) {
+                    throw e; // it is a tenant or a subscriber that is full, or there are too many queues
                 }
                 throw new QueueFullException(
                         e.getMessage() + "; use \"queue set\" to raise maxMessages or maxBytes", e);
@@ -204,8 +206,15 @@ final class LibraryQueueClient implements QueueClient {
     public List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to)
             throws InterruptedException {
         var moves = new ArrayList<CompletableFuture<Boolean>>();
-        List<Leased> first = batch.subList(0, call(to, target -> safeToPipeline(target, batch)));
-        Set<Long> keepingNames = call(to, target -> keepingNames(handle(from), target, first));
+        List<String> subscribers = subscribers(to);
+        int count = batch.size();
+        for (String storing : subscribers.isEmpty() ? List.of(to) : subscribers) {
+            count = Math.min(count, call(storing, target -> safeToPipeline(target, batch)));
+        }
+        List<Leased> first = batch.subList(0, count);
+        // A subscriber in which the name is in use would miss the message.
+        Set<Long> keepingNames =
+                subscribers.isEmpty() ? call(to, target -> keepingNames(handle(from), target, first)) : Set.of();
         for (Leased leased : first) {
             boolean keepsName = keepingNames.contains(leased.message().id());
             moves.add(Calls.start(() -> {
@@ -291,6 +300,19 @@ final class LibraryQueueClient implements QueueClient {
     public Counts counts(String queue) throws InterruptedException {
         QueueStats stats = call(queue, LibraryQueueClient::existingStats);
         return new Counts(stats.depth(), stats.delayed(), stats.leased(), stats.dead());
+    }
+
+    @Override
+    public List<String> subscribers(String queue) throws InterruptedException {
+        return call(queue, handle -> {
+            try {
+                return handle.subscriptions().stream()
+                        .map(status -> status.subscription().queue())
+                        .toList();
+            } catch (NotAllowedException sendOnly) {
+                return List.of();
+            }
+        });
     }
 
     @Override

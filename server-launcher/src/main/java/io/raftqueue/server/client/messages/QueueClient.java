@@ -75,6 +75,18 @@ public interface QueueClient extends AutoCloseable {
      */
     Counts counts(String queue) throws InterruptedException;
 
+    /** Returns the queues to which this one forwards its sends. Returns none if the token may not see them. */
+    List<String> subscribers(String queue) throws InterruptedException;
+
+    /** Returns why a consumer gets no new messages from this queue, or null unless it is known to be a topic. */
+    default @Nullable String topicHint(String queue) throws InterruptedException {
+        List<String> subscribers = subscribers(queue);
+        return subscribers.isEmpty()
+                ? null
+                : queue + " is a topic, so it gets no new messages: receive them from one of its subscribers ("
+                        + String.join(", ", subscribers) + "), or add one with \"queue subscribe\"";
+    }
+
     /** Requeues a dead letter, or the first {@code max} if the id is null. Returns their number. */
     long requeue(String queue, @Nullable Long id, int max) throws InterruptedException;
 

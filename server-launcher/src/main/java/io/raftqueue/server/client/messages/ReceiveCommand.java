@@ -54,6 +54,9 @@ public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
             Output out = server.output();
             // The reader of a pipe may exit after any message, and the next one must then stay in the queue.
             int batchSize = Output.isPiped() ? 1 : BATCH_SIZE;
+            if (!maxWait.isZero()) {
+                noteIfTopic(client, out);
+            }
             int received = 0;
             while (received < max) {
                 List<Leased> batch =
@@ -64,9 +67,19 @@ public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
                 print(client, reader, out, batch, received == 0);
                 received += batch.size();
             }
+            if (received == 0 && maxWait.isZero() && reader.signalExitCode() == 0) {
+                noteIfTopic(client, out);
+            }
             return reader.signalExitCode() != 0
                     ? reader.signalExitCode()
                     : received == 0 ? CommandFailure.NOT_FOUND : 0;
+        }
+    }
+
+    private void noteIfTopic(QueueClient client, Output out) throws InterruptedException {
+        String hint = client.topicHint(queue);
+        if (hint != null) {
+            out.note(hint);
         }
     }
 

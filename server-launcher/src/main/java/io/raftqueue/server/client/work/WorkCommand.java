@@ -67,6 +67,8 @@ public final class WorkCommand extends SingleQueueCommand {
     /** How long a running worker outlasts a rejection of its token, which the rotation of a token file may cause. */
     private static final Duration REJECTION_GRACE_PERIOD = Duration.ofSeconds(30);
 
+    private static final Duration TOPIC_CHECK_INTERVAL = Duration.ofSeconds(30);
+
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
 
     /** The longest duration that fits in a long of nanoseconds. */
@@ -138,6 +140,8 @@ public final class WorkCommand extends SingleQueueCommand {
     private long lastSignal;
 
     private boolean failing;
+    private boolean notedTopic;
+    private long nextTopicCheckNanos = System.nanoTime();
 
     /** When the token was last not known to be rejected. */
     private long lastAcceptedNanos;
@@ -230,7 +234,7 @@ public final class WorkCommand extends SingleQueueCommand {
     }
 
     /** Checks the connection, and returns whether the workers have paused because there is nothing left to do. */
-    private boolean isDone(QueueClient client, List<Worker> workers) {
+    private boolean isDone(QueueClient client, List<Worker> workers) throws InterruptedException {
         if (workers.stream().anyMatch(worker -> worker.running() > 0)) {
             lastAcceptedNanos = System.nanoTime();
             workers.forEach(Worker::resume); // the others help if more messages arrive
@@ -240,6 +244,7 @@ public final class WorkCommand extends SingleQueueCommand {
         try {
             boolean backlog = client.hasBacklog(queue);
             onSuccess();
+            noteIfTopic(client);
             if (idle && !client.isHeldBack(queue)) {
                 return true;
             }
@@ -250,6 +255,18 @@ public final class WorkCommand extends SingleQueueCommand {
         } catch (CommandFailure e) {
             onFailure(e);
             return false;
+        }
+    }
+
+    /** Asks again now and then, because the queue may become a topic while the command waits. */
+    private void noteIfTopic(QueueClient client) throws InterruptedException {
+        if (!notedTopic && System.nanoTime() - nextTopicCheckNanos >= 0) {
+            nextTopicCheckNanos = System.nanoTime() + TOPIC_CHECK_INTERVAL.toNanos();
+            String hint = client.topicHint(queue);
+            if (hint != null) {
+                notedTopic = true;
+                log(hint);
+            }
         }
     }
 
