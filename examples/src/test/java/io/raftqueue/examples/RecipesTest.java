@@ -3,19 +3,25 @@ package io.raftqueue.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.testing.TestCluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -95,5 +101,51 @@ class RecipesTest {
             cluster.awaitHandled(PATIENCE);
             assertThat(cluster.node(1).queueStats("replies.web-1").sent()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void aTopicReachesEverySubscriberOnceAlthoughThePublisherDies() throws Exception {
+        List<String> subscribers = List.of("billing", "shipping", "search");
+        List<String> events =
+                IntStream.range(0, 400).mapToObj(i -> "event-" + i).toList();
+        try (TestCluster cluster = TestCluster.start(3)) {
+            int leader = cluster.leader();
+            RaftNode publisher = cluster.node(leader);
+            RaftNode survivor = cluster.node(leader % 3 + 1);
+            subscribers.forEach(
+                    name -> publisher.queue("events", PayloadCodec.string()).addSubscription(Subscription.of(name)));
+            var underWay = new CountDownLatch(50);
+            CompletableFuture<Void> publishing = CompletableFuture.runAsync(() -> {
+                for (int i = 0; true; i++) { // repeats the events until its node is gone
+                    String event = events.get(i % events.size());
+                    publish(publisher, event);
+                    underWay.countDown();
+                }
+            });
+            assertThat(underWay.await(60, TimeUnit.SECONDS)).isTrue();
+            cluster.kill(leader);
+            assertThat(publishing)
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(RaftQueueException.class);
+            survivor.awaitReady(PATIENCE);
+
+            List<Long> sizes = new ArrayList<>();
+            subscribers.forEach(name ->
+                    sizes.add(survivor.queue(name, PayloadCodec.string()).size()));
+            assertThat(sizes).as("all or none").containsOnly(sizes.get(0));
+
+            events.forEach(event -> publish(survivor, event));
+            for (String name : subscribers) {
+                assertThat(survivor.queue(name, PayloadCodec.string()).browse(1_000))
+                        .extracting(Message::payload)
+                        .isEqualTo(events);
+            }
+        }
+    }
+
+    private static void publish(RaftNode node, String event) {
+        node.queue("events", PayloadCodec.string())
+                .send(event, SendOptions.none().key(event));
     }
 }
