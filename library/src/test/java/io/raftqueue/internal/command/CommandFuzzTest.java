@@ -108,7 +108,7 @@ class CommandFuzzTest {
 
     private static Command command(Random random) {
         String queue = random.nextInt(3) == 0 ? "n".repeat(1 + random.nextInt(128)) : "q" + random.nextInt(2);
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(9)) {
             case 0 -> new Command.Send(queue, message(random));
             case 1 -> {
                 List<MessageBody> messages = new ArrayList<>();
@@ -137,6 +137,12 @@ class CommandFuzzTest {
                 }
                 yield new Command.PutBack(queue, 1 + (number(random) >>> 1), messages);
             }
+            case 6 ->
+                Subscriptions.subscribe(
+                        queue,
+                        Subscriptions.subscriber("a", random.nextBoolean(), "h=v" + text(random) + ",p*", "!x"),
+                        Subscriptions.subscriber("b", random.nextBoolean()));
+            case 7 -> new Unsubscribe(queue, "a");
             default -> new Command.DeleteQueue(queue);
         };
     }

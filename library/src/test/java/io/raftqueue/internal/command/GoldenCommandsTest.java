@@ -1,5 +1,6 @@
 package io.raftqueue.internal.command;
 
+import static io.raftqueue.internal.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.ConfigureOptions.Precondition;
@@ -226,6 +227,9 @@ public class GoldenCommandsTest {
         batches.put("lease-tracked", batch(9, new DeliveryCommand.Lease("q", 8, 9, 0, 10).asTrackedOnly()));
         batches.put("purge-tenant", batch(9, new PurgeTenant("q", "a", 300, 5)));
         batches.put("send-with-tenant", batch(9, send));
+        List<Subscriber> subscribers = List.of(subscriber("a", true, "h=v,p*", "!x"), subscriber("b", false));
+        batches.put("subscribe", batch(9, new Subscribe("t", subscribers, true, 300)));
+        batches.put("unsubscribe", batch(9, new Unsubscribe("t", "a")));
         assertPinned("/golden/commands-v9.txt", batches);
         assertThat(send.level()).isEqualTo(9);
     }
@@ -388,8 +392,8 @@ public class GoldenCommandsTest {
         lists.put("refused", released.stream().<Result>map(Result.Refused::new).toList());
         lists.put(
                 "refused-at-level-7",
-                Stream.of(Result.Refusal.values())
-                        .filter(reason -> !released.contains(reason) && reason != Result.Refusal.TOO_MANY_REDRIVES)
+                EnumSet.range(Result.Refusal.QUEUE_FULL, Result.Refusal.DEAD_LETTER_CYCLE).stream()
+                        .filter(reason -> !released.contains(reason))
                         .<Result>map(Result.Refused::new)
                         .toList());
         lists.put(
@@ -413,6 +417,16 @@ public class GoldenCommandsTest {
                 List.of(
                         new Result.Tenants(List.of(new TenantStats("a", 300, 2, 3, 4, 5, TenantStats.AT_RATE_LIMIT))),
                         new Result.Refused(Result.Refusal.QUEUE_FULL, 7, "a")));
+        var counted = new SubscriberStats(subscriber("a", true, "h=v"), 300, 2, 3, 4);
+        lists.put(
+                "subscribers", List.of(new Result.Subscribers(List.of(new SubscriberReport(counted, 5, true, false)))));
+        lists.put(
+                "refused-by-queue",
+                Stream.<Result>concat(
+                                Stream.of(new Result.Refused(Result.Refusal.QUEUE_FULL, 7, "a", "q")),
+                                EnumSet.range(Result.Refusal.IS_TOPIC, Result.Refusal.TOO_MANY_COPIES).stream()
+                                        .map(reason -> Result.Refused.by("q", reason)))
+                        .toList());
         lists.put("cancelled", List.of(new Result.Cancelled(300, 7)));
         lists.put("refused-message", List.of(new Result.Refused(Result.Refusal.KEY_REUSED, 300)));
 

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import static io.raftqueue.internal.command.Subscriptions.subscribe;
+import static io.raftqueue.internal.command.Subscriptions.subscriber;
 import static io.raftqueue.internal.queue.StateWithLog.body;
 import static io.raftqueue.internal.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.queue.StateWithLog.outgoing;
@@ -26,6 +28,7 @@ import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -186,7 +189,7 @@ class CommandWorkTest {
     }
 
     static Stream<Case> cases() {
-        return Stream.of(sends(), fetches(), settlements(), deadLetters(), administration())
+        return Stream.of(sends(), fetches(), settlements(), deadLetters(), administration(), topics())
                 .flatMap(List::stream);
     }
 
@@ -299,6 +302,19 @@ class CommandWorkTest {
                 one("shorten delays", q -> {
                     q.node.apply(q.nack(q.leased(), NackType.RETRY));
                     return new ShortenDelays("q", 60_000, 0, q.size + 1, q.node.index + 1);
+                }));
+    }
+
+    /** The work is counted in the subscriber. */
+    private static List<Case> topics() {
+        Command subscribe = subscribe("t", subscriber("q", true));
+        return List.of(
+                repeated("subscribe", (q, id) -> subscribe),
+                new Case("unsubscribe", q -> List.of(subscribe, new Unsubscribe("t", "q"))),
+                new Case("publish", q -> List.of(subscribe, new Command.SendAll("t", q.bodies()))),
+                new Case("publish to a full subscriber", q -> {
+                    q.node.set("q", Setting.TENANT_MAX_MESSAGES, 1);
+                    return List.of(subscribe, new Command.SendAll("t", q.bodies()));
                 }));
     }
 

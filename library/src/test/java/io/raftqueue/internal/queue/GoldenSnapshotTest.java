@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import static io.raftqueue.internal.command.Subscriptions.subscribe;
+import static io.raftqueue.internal.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -338,6 +340,18 @@ class GoldenSnapshotTest {
 
         assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/tenants-v9.txt").bytes("stale"));
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
+    @Test
+    void level9HasTopics() {
+        QueueState state = new QueueState();
+        MessageBody matching = message(5, 3_000).withHeaders(Map.of("h", "v"));
+        Command send = new Command.Send("t", matching);
+        apply(state, 9, 3, subscribe("t", subscriber("a", true, "h=v"), subscriber("b", false, "h=*")));
+        apply(state, 9, 4, new Command.Configure("a", 1, 0), new Command.Configure("b", 3, 0));
+        apply(state, 9, 5, send, send, send, send, new Command.Send("t", message(5, 3_000)));
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/topics-v9.txt").bytes("topic"));
+        assertThat(QueueState.restore(state.snapshot()).allStats()).isEqualTo(state.allStats());
     }
 
     private static MessageBody ofTenant(String tenant) {

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.queue;
 
+import static io.raftqueue.internal.command.Subscriptions.subscribe;
+import static io.raftqueue.internal.command.Subscriptions.subscriber;
+
 import io.raftqueue.fuzz.FuzzTarget;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
@@ -29,6 +32,7 @@ public final class StateFuzzTargets {
                 "/golden/snapshots-v8.txt",
                 "/golden/snapshots-v9.txt"));
         seeds.addAll(withTenants());
+        seeds.add(withTopic());
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
@@ -36,6 +40,16 @@ public final class StateFuzzTargets {
                     return CommandCodec.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);
+    }
+
+    /** A topic that still holds a message, with filters of each kind. */
+    private static byte[] withTopic() {
+        var node = new StateWithLog();
+        MessageBody body = StateWithLog.body("m", 1);
+        node.send("t", body);
+        node.apply(subscribe("t", subscriber("a", true, "h=v,p*", "!x"), subscriber("b", false)));
+        node.send("t", body, body.withHeaders(Map.of("h", "v")));
+        return node.state.snapshot();
     }
 
     /** Tenants with ready, leased and dead messages and with buckets, before and after a change of their rate. */

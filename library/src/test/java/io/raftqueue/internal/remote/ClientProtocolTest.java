@@ -61,6 +61,8 @@ class ClientProtocolTest {
                                         7, 3, List.of(new ClientRequest.Resolve.Position(5, ClientRole.SEND, "q")))),
                         "02 00 0c 07 03 01 05 0473656e64 0171"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetRedrives("q")), "02 00 0d 0171"),
+                Arguments.of(new Envelope(2, null, new ClientRequest.GetTenants("q", 5)), "02 00 0e 0171 05"),
+                Arguments.of(new Envelope(2, null, new ClientRequest.GetSubscribers("q")), "02 00 0f 0171"),
                 Arguments.of(
                         new Envelope(
                                 2,
