@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the live messages of old files into a new one, so that the old files can be deleted. */
+/**
+ * Copies the live messages of old files into a new one, so that the old files can be deleted. A body that several queues
+ * share is copied, and counted against the limit, once for each.
+ */
 final class Compaction implements AutoCloseable {
     /** The byte limit of one compaction, because other work waits for the same thread. */
     private static final long MAX_BYTES = 8 << 20;
@@ -39,6 +42,9 @@ final class Compaction implements AutoCloseable {
 
     /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
     boolean copy(Segment segment, long maxBytes) throws IOException {
+        if (segment.liveMessages() * Integer.BYTES > maxBytes) {
+            return false; // subscribers share slots, so the locations alone could fill the heap
+        }
         Records records = new Records(maxBytes);
         List<QueueBodies> queues = parts.messages.queues();
         long step = (segment.lastIndex() - segment.firstIndex()) / PASSES + 1;

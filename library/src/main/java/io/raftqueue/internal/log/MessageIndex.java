@@ -40,7 +40,7 @@ public final class MessageIndex {
 
     /**
      * Records that an entry holds these messages, with consecutive ids, in consecutive slots starting at
-     * {@code firstSlot}.
+     * {@code firstSlot}. Several queues may have a message in the same slot, and each counts as one in its segment.
      */
     public void stored(long queueUid, long firstId, int count, long raftIndex, int firstSlot) {
         queues.computeIfAbsent(queueUid, uid -> new QueueBodies(uid, 0, 0, 0))

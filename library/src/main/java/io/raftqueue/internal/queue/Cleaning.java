@@ -3,9 +3,10 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,19 +15,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rewriting must free at least about as much as it writes. A queue therefore qualifies only if its released bodies are
  * as large as those of its tracked messages, and its untracked messages are rewritten only if they are covered too.
+ * Subscribers each rewrite a body that they share, and free its neighbors only together: see {@link #sharers}.
  */
 final class Cleaning {
     private Cleaning() {}
 
     /** See {@link QueueState#findPinningBodies}. */
-    static @Nullable PinningBodies choose(Collection<QueueData> queues, long minDeadBytes, int limit) {
+    static @Nullable PinningBodies choose(Queues queues, long minDeadBytes, int limit) {
         List<QueueData> qualified = new ArrayList<>();
         long deadBytes = 0;
-        for (QueueData queue : queues) {
-            long dead = reclaimableBytes(queue);
+        Map<String, Long> sharers = sharers(queues);
+        for (QueueData queue : queues.all()) {
+            long dead = reclaimableBytes(queue, sharers);
             if (dead > 0
-                    && dead >= queue.tracked.logBytes() + outcomeBytes(queue)
-                    && !oldest(queue, 1).isEmpty()) {
+                    && dead >= queue.tracked.logBytes() + outcomeBytes(queue, sharers)
+                    && !oldest(queue, sharers, 1).isEmpty()) {
                 qualified.add(queue);
                 deadBytes += dead;
             }
@@ -35,47 +38,81 @@ final class Cleaning {
                 ? null
                 : qualified.stream()
                         .max(Comparator.comparingLong(queue -> queue.bodies.deadBytes()))
-                        .map(queue -> new PinningBodies(queue.name(), queue.uid(), oldest(queue, limit)))
+                        .map(queue -> new PinningBodies(queue.name(), queue.uid(), oldest(queue, sharers, limit)))
                         .orElse(null);
     }
 
     /** Results are secondary bodies, so they do not hold up the cleaning of the primary ones. */
-    private static long outcomeBytes(QueueData queue) {
-        return queue.outcomes == null || cleansPrimary(queue) ? 0 : queue.outcomes.logBytes();
+    private static long outcomeBytes(QueueData queue, Map<String, Long> sharers) {
+        return queue.outcomes == null || cleansPrimary(queue, sharers) ? 0 : queue.outcomes.logBytes();
     }
 
-    private static boolean cleansPrimary(QueueData queue) {
-        return queue.bodies.primary.deadBytes()
+    private static boolean cleansPrimary(QueueData queue, Map<String, Long> sharers) {
+        return share(queue.bodies.primary.deadBytes(), queue, sharers)
                 >= queue.bodies.secondary.bodies().deadBytes();
     }
 
-    private static long reclaimableBytes(QueueData queue) {
+    /**
+     * Estimates, for each subscriber, how many queues keep the same part of the log: no more than get an average message of
+     * its topic, and no more than have as much left as it has.
+     */
+    private static Map<String, Long> sharers(Queues queues) {
+        Map<String, Long> sharers = new TreeMap<>();
+        for (QueueData queue : queues.all()) {
+            if (queue.topic != null) {
+                long copies = queue.topic.copiesPerMessage();
+                List<QueueData> subscribers = TopicRules.subscribers(queue, queues);
+                long live = subscribers.stream().mapToLong(Cleaning::liveBytes).sum();
+                for (QueueData each : subscribers) {
+                    long alike = live / Math.max(1, liveBytes(each));
+                    sharers.merge(each.name(), Math.max(1, Math.min(copies, alike)), Math::max);
+                }
+            }
+        }
+        return sharers;
+    }
+
+    /** Returns the queue's share of these bytes of its primary bodies. */
+    private static long share(long bytes, QueueData queue, Map<String, Long> sharers) {
+        return bytes / sharers.getOrDefault(queue.name(), 1L);
+    }
+
+    private static long deadBytes(QueueData queue, Map<String, Long> sharers) {
+        return share(queue.bodies.primary.deadBytes(), queue, sharers)
+                + queue.bodies.secondary.bodies().deadBytes();
+    }
+
+    private static long liveBytes(QueueData queue) {
+        MessageIdRange range = queue.range();
+        return queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
+    }
+
+    private static long reclaimableBytes(QueueData queue, Map<String, Long> sharers) {
         MessageBodies bodies = queue.bodies;
         if (bodies.deadBytes() == 0 || queue.isReleasingPurged()) {
             return 0;
         }
         StoredMessage head = bodies.locate(queue.range().firstId());
-        if (coversRange(queue) || queue.range().isEmpty() || head.bodyQueue() != queue.uid()) {
-            return bodies.deadBytes();
+        if (coversRange(queue, sharers) || queue.range().isEmpty() || head.bodyQueue() != queue.uid()) {
+            return deadBytes(queue, sharers);
         }
         // The range stays, and so does everything after its head.
-        return bodies.secondary.bodies().deadBytes() + bodies.primary.deadBytesBelow(head.body(), queue.tracked.size());
+        return bodies.secondary.bodies().deadBytes()
+                + share(bodies.primary.deadBytesBelow(head.body(), queue.tracked.size()), queue, sharers);
     }
 
-    private static boolean coversRange(QueueData queue) {
-        MessageIdRange range = queue.range();
-        return queue.bodies.deadBytes()
-                >= queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
+    private static boolean coversRange(QueueData queue, Map<String, Long> sharers) {
+        return deadBytes(queue, sharers) >= liveBytes(queue);
     }
 
     /** Returns the oldest live bodies of the body queue with the most dead bytes, up to one that must stay. */
-    private static List<StoredMessage> oldest(QueueData queue, int limit) {
+    private static List<StoredMessage> oldest(QueueData queue, Map<String, Long> sharers, int limit) {
         BodyQueue primary = queue.bodies.primary;
         BodyQueue secondary = queue.bodies.secondary.bodies();
-        List<StoredMessage> found = cleansPrimary(queue)
+        List<StoredMessage> found = cleansPrimary(queue, sharers)
                 ? primaryBodies(queue, primary.oldestPinning(limit))
                 : secondaryBodies(queue, secondary.oldestPinning(limit));
-        return coversRange(queue)
+        return coversRange(queue, sharers)
                 ? found
                 : found.stream()
                         .takeWhile(body -> !queue.range().has(body.id()))

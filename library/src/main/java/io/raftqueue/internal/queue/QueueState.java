@@ -379,7 +379,7 @@ public final class QueueState {
      * them would free fewer than {@code deadBytes} in all queues together: see {@link Cleaning}.
      */
     public @Nullable PinningBodies findPinningBodies(long deadBytes, int limit) {
-        return Cleaning.choose(queues.all(), deadBytes, limit);
+        return Cleaning.choose(queues, deadBytes, limit);
     }
 
     /**

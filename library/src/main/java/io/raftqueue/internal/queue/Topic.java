@@ -70,6 +70,13 @@ final class Topic {
         return byQueue.values();
     }
 
+    /** Returns how many subscribers have stored an average message that any of them got, rounded down. */
+    long copiesPerMessage() {
+        long forwarded =
+                byQueue.values().stream().mapToLong(each -> each.forwarded).sum();
+        return forwarded / Math.max(1, published - unmatched);
+    }
+
     long heapBytes() {
         return heapBytes;
     }
