@@ -6,9 +6,14 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.EncodedMessages;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.text.MessageSizes;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -158,8 +163,11 @@ public final class HeaderSizes {
     /** Called before a batch is applied, because applying it may trigger fetches of its messages. */
     public void onApplying(CommandBatch batch) {
         long bodies = 0;
+        List<String> subscribing = new ArrayList<>(0); // the stats do not show these subscriptions yet
         for (Command command : batch.commands()) {
-            if (command.bodies() > 0) {
+            if (command.unwrap() instanceof Subscribe subscribe) {
+                subscribe.forEachOtherQueue(subscribing::add);
+            } else if (command.bodies() > 0) {
                 bodies += command.bodies();
                 long arriving = bodies;
                 Tally tally = new Tally();
@@ -170,10 +178,20 @@ public final class HeaderSizes {
                     }
                 }
                 if (tally.largest > NEGLIGIBLE_BYTES) {
-                    note(command.queue(), arriving, tally.largest, tally.total);
-                    command.forEachOtherQueue(other -> note(other, arriving, tally.largest, tally.total));
+                    Set<String> queues = new HashSet<>(subscribing);
+                    addWithSubscribers(command.queue(), queues);
+                    command.forEachOtherQueue(other -> addWithSubscribers(other, queues));
+                    queues.forEach(queue -> note(queue, arriving, tally.largest, tally.total));
                 }
             }
+        }
+    }
+
+    private void addWithSubscribers(String queue, Set<String> queues) {
+        ReplicatedQueueStats known = stats.apply(queue);
+        queues.add(queue);
+        if (known != null) {
+            known.topic().subscribers().forEach(subscriber -> queues.add(subscriber.queue()));
         }
     }
 

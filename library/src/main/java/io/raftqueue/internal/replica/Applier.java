@@ -31,6 +31,9 @@ final class Applier {
 
     private static final int MAX_BYTES_PER_BATCH = 8 << 20;
 
+    /** An entry counts as at least this many bytes for each body that it stores, because subscribers share theirs. */
+    private static final int MIN_BYTES_PER_BODY = 32;
+
     private static final long RECENT_MILLIS = 1_000;
 
     /** A state below this fraction of the heap is not the reason why the heap is full. */
@@ -118,9 +121,14 @@ final class Applier {
         long lastToApply = Math.min(core.consensus.commitIndex(), applied + MAX_ENTRIES_PER_BATCH);
         long bytes = 0;
         for (Entry entry : core.log.entries(applied + 1, lastToApply, MAX_BYTES_PER_BATCH)) {
-            bytes += entry.payload().length;
+            long storedBefore = core.stateWatcher.storedBodies();
             core.consensus.apply(entry, stateMachine);
             replayForecast.onProgress(entry.index());
+            long stored = core.stateWatcher.storedBodies() - storedBefore;
+            bytes += Math.max(entry.payload().length, MIN_BYTES_PER_BODY * stored);
+            if (bytes >= MAX_BYTES_PER_BATCH) {
+                break;
+            }
         }
         core.reads.onApplied(state.appliedIndex());
         core.forwarded.pump();

@@ -6,6 +6,7 @@ import io.raftqueue.internal.queue.Changes;
 /** Reports to the log where message bodies are stored and which are no longer needed. */
 class BodyIndexUpdater implements Changes {
     private final MessageIndex index;
+    private long storedBodies;
 
     BodyIndexUpdater(MessageIndex index) {
         this.index = index;
@@ -14,6 +15,12 @@ class BodyIndexUpdater implements Changes {
     @Override
     public void stored(long bodyQueue, long firstBody, int count, long raftIndex, int firstSlot) {
         index.stored(bodyQueue, firstBody, count, raftIndex, firstSlot);
+        storedBodies += count;
+    }
+
+    /** Returns the number of bodies so far, each counted once for every queue that stored it. */
+    long storedBodies() {
+        return storedBodies;
     }
 
     @Override
