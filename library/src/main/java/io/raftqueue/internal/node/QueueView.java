@@ -5,6 +5,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,7 +125,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
         int bytes = UNKNOWN;
         for (boolean waited = false; ; waited = true) {
             queue.checkOpen();
-            if (bytes == UNKNOWN && node.settings(queue.name()).maxBytes() > 0) {
+            if (bytes == UNKNOWN && limiting().stream().anyMatch(target -> target.maxBytes() > 0)) {
                 bytes = queue.bytesOf(element);
             }
             // The first attempt skips the lock, because most queues have capacity.
@@ -162,12 +164,23 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     }
 
     private boolean hasCapacity(int bytes) {
-        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
         return hasLeader()
-                && (stats == null
-                        || stats.isTopic()
-                        || (stats.remainingCapacity() > 0
-                                && (stats.maxBytes() == 0 || bytes <= stats.maxBytes() - stats.bytes())));
+                && limiting().stream()
+                        .allMatch(stats -> stats.remainingCapacity() > 0
+                                && (stats.maxBytes() == 0 || bytes <= stats.maxBytes() - stats.bytes()));
+    }
+
+    /** Returns the queues that refuse any send while they are full: this one, or some of its subscribers. */
+    private List<ReplicatedQueueStats> limiting() {
+        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
+        if (stats == null || !stats.isTopic()) {
+            return stats == null ? List.of() : List.of(stats);
+        }
+        return stats.topic().subscribers().stream()
+                .map(SubscriberStats::subscriber)
+                .filter(each -> !each.dropWhenFull() && each.filter().terms().isEmpty())
+                .flatMap(each -> Stream.ofNullable(node.backend.queueStats(each.queue())))
+                .toList();
     }
 
     private boolean hasLeader() {
@@ -202,10 +215,9 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     @Override
     public int remainingCapacity() {
-        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
-        return stats == null || stats.isTopic()
-                ? Integer.MAX_VALUE
-                : (int) Math.min(Integer.MAX_VALUE, stats.remainingCapacity());
+        return (int) limiting().stream()
+                .mapToLong(ReplicatedQueueStats::remainingCapacity)
+                .reduce(Integer.MAX_VALUE, Math::min);
     }
 
     @Override

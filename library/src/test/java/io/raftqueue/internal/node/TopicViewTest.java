@@ -1,0 +1,33 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.QueueSettings;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** A member's {@link QueueView} of a topic. */
+class TopicViewTest {
+    /** Each rejected send would be an entry in every member's log. */
+    @Test
+    void putThatASubscriberBlocksWritesNothing() throws InterruptedException {
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> topic = fixture.queue();
+            topic.addSubscription(Subscription.of("billing"));
+            topic.addSubscription(Subscription.of("audit").dropWhenFull(true));
+            fixture.node.configureQueue("billing", new QueueSettings(0, 100)).join();
+            fixture.node.configureQueue("audit", new QueueSettings(1, 0)).join();
+            BlockingQueue<String> view = topic.asBlockingQueue();
+            view.add("x".repeat(60));
+            assertThat(view.offer("y".repeat(60), 100, TimeUnit.MILLISECONDS)).isFalse();
+            assertThat(topic.subscriptions())
+                    .extracting(SubscriptionStatus::refused)
+                    .containsOnly(0L);
+            assertThat(view.offer("small", 1, TimeUnit.MINUTES)).isTrue();
+        }
+    }
+}
