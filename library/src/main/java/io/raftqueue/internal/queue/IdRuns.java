@@ -55,10 +55,13 @@ final class IdRuns {
         return Objects.requireNonNull(runs.first()).get(FIRST);
     }
 
-    /** Returns the number of ids in the set that are smaller than {@code id}. Reads every run before it. */
+    /** Returns the number of ids in the set that are smaller than {@code id}. May read every run before it. */
     long countBelow(long id) {
         if (count == 0) { // the usual case, asked several times for each message
             return 0;
+        }
+        if (id >= end(Objects.requireNonNull(runs.floor(Long.MAX_VALUE)))) { // a topic asks so for each message
+            return count;
         }
         long before = 0;
         for (Row run = runs.first(); run != null && run.get(FIRST) < id; run = run.next()) {
