@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import static io.raftqueue.internal.command.Subscriptions.subscribe;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,8 +21,11 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.queue.Changes;
+import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.Growth;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -119,6 +123,27 @@ class ClientSessionTest {
         assertThat(forwarded)
                 .extracting(CommandBatch::commands)
                 .containsExactly(List.of(lease, instant), List.of(lease, makeReady), List.of(lease, lease));
+    }
+
+    @Test
+    void copiesForSubscribersLimitABatch() {
+        var state = new QueueState();
+        state.apply(1, 0, new CommandBatch(IsolatedCore.SELF, 1, 1, List.of(subscribe("t", 100))), Changes.NONE);
+        var message = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+        for (int messages : List.of(60, 40, 1, 500, 1)) {
+            Command publish = new Command.SendAll("t", Collections.nCopies(messages, message));
+            var call = new Submission(
+                    publish, Growth.of(publish, state::stats), new CompletableFuture<>(), lateResults::add, SECOND, 0);
+            assertThat(calls.admit(call)).isTrue();
+            session.add(call);
+        }
+        for (int i = 0; i < 4; i++) {
+            session.pump(100 * MILLI * i);
+        }
+        assertThat(forwarded)
+                .extracting(
+                        batch -> batch.commands().stream().map(Command::bodies).toList())
+                .containsExactly(List.of(60, 40), List.of(1), List.of(500), List.of(1));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
+import static io.raftqueue.internal.command.Subscriptions.subscribe;
+import static io.raftqueue.internal.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.AckWithResults;
@@ -218,6 +220,69 @@ class HeapCapacityTest {
         assertThat(state.tenants("q", 1).get(0).leased()).isEqualTo(20);
         assertThat(state.stats("q").deliveries().leased()).isEqualTo(20);
         assertThat(rejection(capacity.restrict(lease, state::stats))).hasMessageContaining("nothing was leased");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void subscriberThatHasFilledTheHeapRefusesByNameWhatItWouldTrack(boolean dropWhenFull) {
+        apply(subscribe("t", subscriber("healthy", false), subscriber("q", dropWhenFull, "!other")));
+        fillWithDelayed("q");
+        assertThat(rejection(new Command.Send("t", GROUPED))).hasMessageContaining("queue q has used up");
+        assertThat(isRejected(new Command.Send("t", PLAIN))).isFalse();
+        MessageBody excluded = PLAIN.withHeaders(Map.of(ReservedHeaders.GROUP, "g", "other", "x"));
+        assertThat(isRejected(new Command.Send("t", excluded))).isFalse();
+        assertThat(isRejected(keyed("t", 1))).as("the topic holds the key").isFalse();
+        assertThat(isRejected(subscribe("t", subscriber("q", dropWhenFull, "!other"))))
+                .as("the service can restart")
+                .isFalse();
+
+        apply(new Command.Configure("q", Map.of(Setting.DELAY, 1_000L)));
+        assertThat(rejection(new Command.Send("t", PLAIN))).hasMessageContaining("queue q has used up");
+    }
+
+    @Test
+    void keysOfAPublisherAreChargedToTheTopicOnce() {
+        apply(subscribe("t", 3));
+        assertThat(Growth.of(keyed("t", 0), state::stats).bytes())
+                .isEqualTo(Growth.of(keyed("q", 0), state::stats).bytes());
+        for (int sent = 0; !isRejected(keyed("t", sent)) && sent < 50_000; sent++) {
+            apply(keyed("t", sent));
+        }
+        assertThat(rejection(keyed("t", -1))).hasMessageContaining("queue t has used up");
+        assertUnharmed("s0");
+    }
+
+    @Test
+    void publishingToManySubscribersIsBoundedLikeAnySend() {
+        apply(subscribe("t", 10));
+        assertThat(Growth.of(new SendingCommand.SendEach("t", List.of(delayed())), state::stats)
+                        .bytes())
+                .isEqualTo(10 * Growth.MESSAGE_BYTES);
+        assertThat(fillWithDelayed("t")).isBetween(1_200, 6_000);
+        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
+    }
+
+    @Test
+    void largeTenantIsRejectedFirstThroughATopic() {
+        apply(subscribe("t", subscriber("healthy", false), subscriber("q", false)));
+        fillWithTenant("large", 100);
+        fillWithTenant("large", 1);
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("large")))))
+                .hasMessageContainingAll("tenant large has used up", "queue q");
+        assertThat(isRejected(new SendingCommand.SendEach("t", List.of(ofTenant("small")))))
+                .isFalse();
+    }
+
+    @Test
+    void fullQueueDoesNotRefuseAnAtomicSendThatAddsNothingToIt() {
+        fillWithDelayed("q");
+        var plain = new SendingCommand.TargetedSend("q", PLAIN);
+        assertThat(isRejected(new SendingCommand.SendMany(
+                        "q", List.of(plain, new SendingCommand.TargetedSend("healthy", delayed())))))
+                .isFalse();
+        assertThat(isRejected(new SendingCommand.SendMany(
+                        "q", List.of(plain, new SendingCommand.TargetedSend("q", delayed())))))
+                .isTrue();
     }
 
     private int fillWithTenant(String tenant, int batchSize) {
