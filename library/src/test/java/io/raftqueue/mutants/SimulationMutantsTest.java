@@ -13,13 +13,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * Plants defects in workers, runs, tenants, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
+ * Plants defects in workers, runs, tenants, topics, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
  * its default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
  */
 @Tag("campaign")
 class SimulationMutantsTest {
     private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
     private static final String NODES = "replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
+    private static final String TOPICS = "replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
 
     enum Mutant {
         LAST_MESSAGE_OF_A_BATCH_IS_NEVER_RETURNED(
@@ -67,6 +68,15 @@ class SimulationMutantsTest {
         TENANTS_USE_NO_TOKENS(NODES, "queue/Tenants", "buckets.consume(tenant, messages, time);", ""),
         TENANT_MISSES_THE_NEW_HEAD_OF_A_GROUP(
                 NODES, "queue/TrackedMessages", "useTenants().onAvailabilityChanged(message);", ""),
+        FULL_SUBSCRIBER_MISSES_A_PUBLISH(
+                TOPICS, "queue/Publication", "return subscription.subscriber.dropWhenFull();", "return true;"),
+        RETRY_IS_PUBLISHED_AGAIN(
+                TOPICS,
+                "queue/AtomicSend",
+                "if (key != null && content != null) {",
+                "if (key != null && content != null && target.publication == null) {"),
+        FILTERED_COPY_HAS_THE_BODY_OF_ITS_NEIGHBOR(
+                TOPICS, "queue/ChangeRuns", "|| slot != run.firstSlot + run.count", ""),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(
                 NODES,
                 "queue/RedrivePage",

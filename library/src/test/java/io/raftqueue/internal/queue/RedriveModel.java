@@ -81,6 +81,8 @@ final class RedriveModel {
                 return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
             } else if (model.queues.get(name).setting(Setting.FIFO) != queue.setting(Setting.FIFO)) {
                 return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
+            } else if (!plan.toOrigin() && TopicModel.asTarget(name, model) != null) {
+                return TopicModel.asTarget(name, model);
             }
         }
         Task same = running().stream()

@@ -28,6 +28,8 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Unsubscribe;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -74,7 +77,13 @@ final class ReferenceModel {
         RETRY_ID_IGNORED,
         MOVE_IGNORES_CAPACITY,
         SERVED_TENANT_KEEPS_ITS_TURN,
-        TENANT_MAX_LEASED_IGNORED;
+        TENANT_MAX_LEASED_IGNORED,
+        FULL_SUBSCRIBER_ALWAYS_SKIPPED,
+        DUPLICATE_PUBLISHED_AGAIN;
+
+        boolean needsTopics() {
+            return this == FULL_SUBSCRIBER_ALWAYS_SKIPPED || this == DUPLICATE_PUBLISHED_AGAIN;
+        }
 
         boolean needsTenants() {
             return compareTo(SERVED_TENANT_KEEPS_ITS_TURN) >= 0;
@@ -181,6 +190,7 @@ final class ReferenceModel {
         long lastRequeueEntry;
         final RedriveModel redrives = new RedriveModel();
         final TenantModel tenants = new TenantModel(this);
+        final TopicModel topic = new TopicModel();
         long secondaryUid;
         long secondaryBodies;
         String deadLetterQueue;
@@ -500,11 +510,20 @@ final class ReferenceModel {
         ModelQueue queue = queues.get(command.queue());
         if (command instanceof Command.DeleteQueue) {
             queues.remove(command.queue());
+            queues.values().forEach(other -> other.topic.unsubscribe(command.queue()));
             floor = queue == null ? floor : Math.max(floor, queue.nextId);
             return new Result.Deleted(queue != null);
         }
         if (command instanceof Command.PutBack back) {
             return putBack(queue, back);
+        } else if (command instanceof Subscribe subscribe) {
+            return TopicModel.subscribe(subscribe, this, maxQueues);
+        } else if (command instanceof Unsubscribe unsubscribe) {
+            return new Result.Deleted(queue != null && queue.topic.unsubscribe(unsubscribe.subscriber()));
+        } else if (queue != null
+                && queue.topic.exists()
+                && (command instanceof Command.Send || command instanceof Command.SendAll)) {
+            return publish(command);
         }
         if (command instanceof Command.Configure configure && configure.options() != null) {
             return configure(queue, configure);
@@ -575,7 +594,7 @@ final class ReferenceModel {
         return deliver(queue, command);
     }
 
-    private ModelQueue create(String name, long epochMillis) {
+    ModelQueue create(String name, long epochMillis) {
         ModelQueue queue = new ModelQueue(++uids, floor);
         queue.tenants.bug = bug;
         long salt = queues.values().stream()
@@ -603,6 +622,8 @@ final class ReferenceModel {
             return new Result.Refused(refusal);
         } else if (labels.size() > 64) {
             return new Result.Refused(Refusal.TOO_MANY_LABELS);
+        } else if (TopicModel.asTarget(options.target(), this) != null) {
+            return TopicModel.asTarget(options.target(), this);
         } else if (existing == null && queues.size() == maxQueues) {
             return new Result.Refused(Refusal.TOO_MANY_QUEUES);
         }
@@ -660,12 +681,19 @@ final class ReferenceModel {
                 || (queue != null && queue.deadLetterQueue != null && leadsTo(queue.deadLetterQueue, to));
     }
 
-    private static Result cancel(ModelQueue queue, String name) {
+    private Result.Cancelled cancel(ModelQueue queue, String name) {
         Message waiting = queue.waiting(name);
         if (waiting != null) {
             discard(queue, waiting);
         }
-        return new Result.Cancelled(waiting == null ? 0 : waiting.id, queue.leasedId(name));
+        long id = waiting == null ? 0 : waiting.id;
+        long leasedId = queue.leasedId(name);
+        for (String subscriber : queue.topic.subscriptions.keySet()) {
+            Result.Cancelled copy = cancel(queues.get(subscriber), name);
+            id = id == 0 ? copy.id() : id;
+            leasedId = leasedId == 0 ? copy.leasedId() : leasedId;
+        }
+        return new Result.Cancelled(id, leasedId);
     }
 
     private static void discard(ModelQueue queue, Message message) {
@@ -674,9 +702,17 @@ final class ReferenceModel {
     }
 
     private Result redrive(ModelQueue queue, Redrive redrive) {
+        ModelQueue target = queues.get(redrive.target());
+        if (queue != null
+                && queue.uid == redrive.queueUid()
+                && TopicModel.asTarget(redrive.target(), this) != null
+                && target.setting(Setting.FIFO) == queue.setting(Setting.FIFO)
+                && !redrive.queue().equals(target.deadLetterQueue)) {
+            return TopicModel.asTarget(redrive.target(), this);
+        }
         return queue == null || queue.uid != redrive.queueUid()
                 ? new Result.Requeued(0)
-                : redrive(queue, redrive.dead(), queues.get(redrive.target()), redrive.messages());
+                : redrive(queue, redrive.dead(), target, redrive.messages());
     }
 
     Result redrive(ModelQueue queue, boolean dead, ModelQueue target, List<Rewritten> messages) {
@@ -1013,6 +1049,17 @@ final class ReferenceModel {
         return new Result.Sent(firstId, messages.size());
     }
 
+    private Result publish(Command command) {
+        List<TargetedSend> sends = IntStream.range(0, command.bodies())
+                .mapToObj(i -> new TargetedSend(command.queue(), command.body(i)))
+                .toList();
+        Result.Refused refused = check(sends, KeyUse.IGNORED, null);
+        if (refused != null) {
+            return refused.queue() == null && sends.size() == 1 ? new Result.Refused(refused.reason()) : refused;
+        }
+        return new Result.Sent(store(sends, KeyUse.IGNORED, null).get(0).id(), sends.size());
+    }
+
     private long add(ModelQueue queue, OutgoingMessage sending) {
         long id = queue.nextId++;
         Message message = new Message(id, sending.message(), queue.uid, queue.nextBody++);
@@ -1088,6 +1135,9 @@ final class ReferenceModel {
         final int firstPosition;
         final List<Message> live;
         final Map<String, MessageBody> keys = new HashMap<>();
+        final TopicModel.Copies copies = new TopicModel.Copies();
+        final TreeSet<Integer> positions = new TreeSet<>();
+        boolean subscribed;
         int stored;
 
         Draft(ModelQueue queue, int firstPosition, Message acked) {
@@ -1098,9 +1148,47 @@ final class ReferenceModel {
         }
     }
 
+    /** The subscriptions that the latest check has skipped, each with the size of its first message. */
+    private final Map<TopicModel.Subscription, Integer> dropped = new HashMap<>();
+
     /** Returns why the messages cannot all be stored, or null. */
     private Result.Refused check(List<TargetedSend> sends, KeyUse keyUse, Message acked) {
         Map<String, Draft> drafts = new TreeMap<>();
+        dropped.clear();
+        Result.Refused refused = check(sends, keyUse, acked, drafts);
+        if (refused != null && refused.queue() != null) {
+            drafts.get(refused.queue()).copies.onRefused(refused);
+        }
+        return refused;
+    }
+
+    /** Adds a message to a draft, and returns why its queue cannot store it, or null. */
+    private Result.Refused plan(Draft draft, OutgoingMessage sending, int position) {
+        addTo(draft, sending);
+        draft.positions.add(position);
+        return draft.copies.named(
+                expiresBeforeDelivery(draft.queue, sending)
+                        ? new Result.Refused(Refusal.EXPIRES_FIRST, position)
+                        : isTooLarge(draft.queue, sending) ? new Result.Refused(Refusal.TOO_LARGE, position) : null);
+    }
+
+    private Result.Refused planCopies(
+            ModelQueue topic, OutgoingMessage sending, int position, Message acked, Map<String, Draft> drafts) {
+        Result.Refused first = isTooLarge(topic, sending) ? new Result.Refused(Refusal.TOO_LARGE, position) : null;
+        for (TopicModel.Subscription each : topic.topic.matching(sending.message())) {
+            Draft draft = drafts.computeIfAbsent(each.queue(), name -> new Draft(queues.get(name), position, acked));
+            draft.subscribed = true;
+            if (!dropped.containsKey(each)) {
+                draft.copies.add(position, each, sending.message());
+                Result.Refused refused = plan(draft, sending, position);
+                first = first == null ? refused : first;
+            }
+        }
+        return first;
+    }
+
+    private Result.Refused check(List<TargetedSend> sends, KeyUse keyUse, Message acked, Map<String, Draft> drafts) {
+        drafts.clear();
         Result.Refused invalid = null;
         for (int i = 0; i < sends.size(); i++) {
             OutgoingMessage sending = sends.get(i).sending();
@@ -1111,12 +1199,10 @@ final class ReferenceModel {
             if (earlier != null && keyUse == KeyUse.COMPARED && !sameContent(earlier, sending.message())) {
                 return new Result.Refused(Refusal.KEY_REUSED, i);
             } else if (earlier == null) {
-                addTo(draft, sending);
-                if (invalid == null && expiresBeforeDelivery(draft.queue, sending)) {
-                    invalid = new Result.Refused(Refusal.EXPIRES_FIRST, i);
-                } else if (invalid == null && isTooLarge(draft.queue, sending)) {
-                    invalid = new Result.Refused(Refusal.TOO_LARGE, i);
-                }
+                Result.Refused refused = draft.queue.topic.exists()
+                        ? planCopies(draft.queue, sending, i, acked, drafts)
+                        : plan(draft, sending, i);
+                invalid = invalid == null ? refused : invalid;
             }
         }
         if (invalid != null) {
@@ -1124,11 +1210,18 @@ final class ReferenceModel {
         }
         for (Draft draft : drafts.values()) {
             Result.Refused full = draft.stored > 0 && exceedsCapacity(draft.queue, draft.live)
-                    ? new Result.Refused(Refusal.QUEUE_FULL, draft.firstPosition)
+                    ? new Result.Refused(
+                            Refusal.QUEUE_FULL, draft.subscribed ? draft.positions.first() : draft.firstPosition)
                     : checkTenants(sends, draft);
-            if (full != null) {
+            Map<TopicModel.Subscription, Integer> droppable = bug == InjectedBug.FULL_SUBSCRIBER_ALWAYS_SKIPPED
+                    ? draft.copies.firstSizes()
+                    : draft.copies.droppable();
+            if (full != null && !droppable.isEmpty()) {
+                dropped.putAll(droppable);
+                return check(sends, keyUse, acked, drafts);
+            } else if (full != null) {
                 draft.queue.refused += draft.stored;
-                return full;
+                return draft.copies.named(full);
             }
         }
         long created = drafts.keySet().stream()
@@ -1141,7 +1234,8 @@ final class ReferenceModel {
     private Result.Refused checkTenants(List<TargetedSend> sends, Draft draft) {
         for (int i = 0; i < sends.size(); i++) {
             String tenant = new Message(0, sends.get(i).message(), 0, 0).tenant();
-            if (queues.get(sends.get(i).queue()) == draft.queue && draft.queue.tenants.overflows(tenant, draft.live)) {
+            if ((queues.get(sends.get(i).queue()) == draft.queue || draft.copies.has(i))
+                    && draft.queue.tenants.overflows(tenant, draft.live)) {
                 boolean named = sends.get(i).sending().scheduling().hasTenant();
                 return new Result.Refused(Refusal.QUEUE_FULL, i, named ? tenant : null);
             }
@@ -1180,6 +1274,9 @@ final class ReferenceModel {
                     ? queues.get(send.queue())
                     : create(send.queue(), content.sentAtMillis());
             Keyed existing = keyUse == KeyUse.IGNORED ? null : findByKey(queue, content);
+            if (existing != null && bug == InjectedBug.DUPLICATE_PUBLISHED_AGAIN) {
+                queue.topic.matching(content).forEach(each -> store(queues.get(each.queue()), send.sending(), acked));
+            }
             SendOutcome outcome = existing != null
                     ? new SendOutcome(existing.id(), SendOutcome.Kind.DUPLICATE, 0, 0)
                     : store(queue, send.sending(), acked);
@@ -1192,6 +1289,10 @@ final class ReferenceModel {
     }
 
     private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
+        if (queue.topic.exists()) {
+            queue.topic.publish(sending.message(), dropped, name -> store(queues.get(name), sending, acked));
+            return new SendOutcome(queue.nextId++, SendOutcome.Kind.STORED, 0, 0);
+        }
         String name = name(sending);
         Message holder = name == null ? null : queue.holder(name);
         Message waiting =
@@ -1215,7 +1316,7 @@ final class ReferenceModel {
                 .toList();
         Result.Refused refused = check(sends, keyUse, null);
         if (refused != null) {
-            return refused.tenant() == null && (sends.size() == 1 || refused.reason() == Refusal.QUEUE_FULL)
+            return !refused.namesCause() && (sends.size() == 1 || refused.reason() == Refusal.QUEUE_FULL)
                     ? new Result.Refused(refused.reason())
                     : refused;
         }
@@ -1292,7 +1393,7 @@ final class ReferenceModel {
         }
         Result.Refused refused = check(ack.sends(), KeyUse.IGNORED, done);
         if (refused != null) {
-            return refused.reason() == Refusal.TOO_LARGE || refused.tenant() != null
+            return refused.reason() == Refusal.TOO_LARGE || refused.namesCause()
                     ? refused
                     : new Result.Refused(refused.reason());
         }
@@ -1453,6 +1554,7 @@ final class ReferenceModel {
             messagesLeft -= run.size();
             queue.credit -= run.size() * queue.setting(Setting.RATE_PERIOD);
             delivered.addAll(run);
+            queue.topic.inUse = true;
             run.forEach(queue.tenants::onServed);
             parts.add(deliver.apply(run));
         } while (multiRun && messagesLeft > 0 && bytesLeft > 0);

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies entries to a state, and checks what holds for any commands: no fetch exceeds its bytes, groups are leased in
  * order, the work of an entry is in proportion to what it names and changes, and the leader's own commands are small and
- * copy bodies faithfully. {@link RedriveInvariants} and {@link TenantInvariants} add their own. It keeps every body, so
+ * copy bodies faithfully. {@link RedriveInvariants}, {@link TenantInvariants} and
+ * {@link TopicInvariants} add their own. It keeps every body, so
  * that the sizes are the real ones and not those that the state records.
  */
 public final class StateInvariants {
@@ -99,7 +100,8 @@ public final class StateInvariants {
         List<Command> commands = batch.commands().stream().map(Command::unwrap).toList();
         List<ReplicatedQueueStats> before = state.allStats();
         redrives.before(commands);
-        var recorder = new Recorder(commands, changes);
+        var topics = new TopicInvariants(before, onViolation);
+        var recorder = new Recorder(commands, topics, changes);
         long reads = -state.trackedReads();
         Outcome outcome = state.apply(index, time, batch, recorder);
         reads += state.trackedReads();
@@ -111,6 +113,7 @@ public final class StateInvariants {
                 allowedReads += READS_PER_MESSAGE * (1 + namedMessages(command) + fetched.size());
                 allowedReads += READS_PER_MESSAGE * restOfRuns(command, fetched);
                 allowedReads += READS_PER_MESSAGE * scannedMessages(command, before);
+                allowedReads += READS_PER_MESSAGE * topics.copies(command);
                 checkOwnCommand(command);
                 if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
                     checkFetchBytes(command, fetched);
@@ -129,6 +132,7 @@ public final class StateInvariants {
             require(
                     reads <= allowedReads,
                     "work: entry " + index + " read " + reads + " messages, not " + allowedReads);
+            topics.after(commands, applied.results());
             redrives.after(commands, applied.results(), recorder.moved);
             tenants.after(commands, commands.stream().allMatch(StateInvariants::holdsMessages));
         }
@@ -314,9 +318,11 @@ public final class StateInvariants {
 
         final List<Moved> moved = new ArrayList<>();
         private final List<Slot> slots;
+        private final TopicInvariants topics;
         private final Changes next;
 
-        Recorder(List<Command> commands, Changes next) {
+        Recorder(List<Command> commands, TopicInvariants topics, Changes next) {
+            this.topics = topics;
             this.slots = commands.stream()
                     .flatMap(command -> IntStream.range(0, command.bodies()).mapToObj(i -> new Slot(command, i)))
                     .toList();
@@ -330,6 +336,7 @@ public final class StateInvariants {
                 MessageBody body = slot.command().body(slot.number());
                 bodies.put(new Location(bodyQueue, firstBody + i), body);
                 tenants.onStored(body);
+                topics.onStored(bodyQueue, firstSlot + i);
                 retained.merge(bodyQueue, (long) MessageCodec.encodedSize(body), Long::sum);
                 List<Rewritten> copies = copies(slot.command());
                 if (!copies.isEmpty()) {

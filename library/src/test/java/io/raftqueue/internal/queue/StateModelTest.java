@@ -30,8 +30,11 @@ import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.Subscriptions;
 import io.raftqueue.internal.command.TenantStats;
-import io.raftqueue.internal.command.TopicStats;
+import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -83,8 +86,13 @@ class StateModelTest {
 
     private static final int TENANTS_SEEDS = Integer.getInteger("seeds.tenants", 1 + SEEDS / 8);
 
+    /** Seeds from this one on, and their negatives, also use topics. */
+    private static final long FIRST_TOPICS_SEED = 2 * FIRST_TENANTS_SEED;
+
+    private static final int TOPICS_SEEDS = Integer.getInteger("seeds.topics", 1 + SEEDS / 8);
+
     /** Negative seeds are like those with jobs, and also run redrives. */
-    private static long[] allSeeds(int withJobs, int withTenants) {
+    private static long[] allSeeds(int withJobs, int withTenants, int withTopics) {
         long offset = Long.getLong("simulation.seed", 0);
         return Stream.of(
                         LongStream.range(0, SEEDS),
@@ -92,7 +100,9 @@ class StateModelTest {
                                 .map(number -> FIRST_JOBS_SEED + offset + number)
                                 .flatMap(seed -> seed % 2 == 0 ? LongStream.of(seed, -seed) : LongStream.of(seed)),
                         LongStream.range(0, withTenants)
-                                .map(number -> (FIRST_TENANTS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
+                                .map(number -> (FIRST_TENANTS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)),
+                        LongStream.range(0, withTopics)
+                                .map(number -> (FIRST_TOPICS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
                 .flatMapToLong(seeds -> seeds)
                 .toArray();
     }
@@ -101,7 +111,7 @@ class StateModelTest {
     void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
-        for (long seed : one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS) : new long[] {one}) {
+        for (long seed : one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS, TOPICS_SEEDS) : new long[] {one}) {
             Run run = new Run(seed, InjectedBug.NONE);
             try {
                 run.run();
@@ -125,7 +135,7 @@ class StateModelTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
     void injectedBugIsDetected(InjectedBug bug) {
-        long first = bug.needsTenants() ? FIRST_TENANTS_SEED : FIRST_JOBS_SEED;
+        long first = bug.needsTopics() ? FIRST_TOPICS_SEED : bug.needsTenants() ? FIRST_TENANTS_SEED : FIRST_JOBS_SEED;
         LongStream seeds = bug.needsJobs() ? LongStream.range(first, first + 40) : seeds(40);
         assertThat(seeds).as("seeds that detect it").anyMatch(seed -> {
             try {
@@ -143,7 +153,7 @@ class StateModelTest {
      */
     @Test
     void perEntryLimitsAreNotObservable() {
-        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3)) {
+        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3, TOPICS_SEEDS / 3)) {
             Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
                 run.run();
@@ -227,6 +237,7 @@ class StateModelTest {
         private final boolean jobs;
         private final boolean redrives;
         private final boolean tenants;
+        private final boolean topics;
 
         /** The steps of redrives that a leader has prepared. */
         private final List<Command> steps = new ArrayList<>();
@@ -254,6 +265,7 @@ class StateModelTest {
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
             redrives = seed < 0;
             tenants = Math.abs(seed) >= FIRST_TENANTS_SEED;
+            topics = Math.abs(seed) >= FIRST_TOPICS_SEED;
             jobs = redrives || seed >= FIRST_JOBS_SEED;
             random = new Random(seed);
             idles = seed % 2 == 1;
@@ -516,7 +528,7 @@ class StateModelTest {
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress(),
-                    TopicStats.NONE);
+                    queue.topic.stats());
         }
 
         @Override
@@ -589,7 +601,9 @@ class StateModelTest {
 
         private Command plainCommand() {
             String queue = anyQueue();
-            if (redrives && random.nextInt(4) == 0) {
+            if (topics && random.nextInt(3) == 0) {
+                return topicCommand(queue);
+            } else if (redrives && random.nextInt(4) == 0) {
                 return redriveCommand(queue);
             } else if (tenants && random.nextInt(3) == 0) {
                 return tenantCommand(queue);
@@ -655,6 +669,47 @@ class StateModelTest {
         /** With jobs, most commands meet in two queues. */
         private String anyQueue() {
             return "q" + random.nextInt(jobs && random.nextInt(4) > 0 ? 2 : MAX_QUEUES + 1);
+        }
+
+        /** Mostly q0 is the topic. Its subscribers change, fill up and drain. */
+        private Command topicCommand(String any) {
+            String topic = random.nextInt(8) == 0 ? any : "q0";
+            String subscriber = "q" + (1 + random.nextInt(3));
+            return switch (random.nextInt(20)) {
+                case 0, 1, 2 -> subscribe(topic);
+                case 3 -> new Unsubscribe(topic, subscriber);
+                case 4 -> new Command.Configure(subscriber, limit(6), limit(40));
+                case 5 ->
+                    new Command.Configure(
+                            any,
+                            Map.of(),
+                            new ConfigureOptions(ConfigureOptions.Precondition.EXISTS, "", Map.of(), Set.of(), time()));
+                case 6, 7, 8, 9 -> sendEach(topic);
+                case 10, 11 -> new Command.SendAll(topic, List.of(message(), message()));
+                case 12, 13 -> new SendingCommand.SendMany(topic, targetedJobs(topic));
+                case 14 -> new Command.Purge(subscriber);
+                default -> new Command.Take(subscriber, 9, 0, true);
+            };
+        }
+
+        private Command subscribe(String topic) {
+            String tenant = ReservedHeaders.TENANT;
+            List<List<String>> filters = List.of(
+                    List.of(),
+                    List.of(),
+                    List.of(tenant + "=t0,t1"),
+                    List.of(tenant + "=t2", "!" + tenant),
+                    List.of(tenant + "=t*", "!" + ReservedHeaders.GROUP));
+            List<Subscriber> subscribers = Stream.generate(this::anyQueue)
+                    .filter(name -> !name.equals(topic))
+                    .distinct()
+                    .limit(1 + random.nextInt(2))
+                    .map(name -> Subscriptions.subscriber(
+                            name,
+                            random.nextBoolean(),
+                            filters.get(random.nextInt(filters.size())).toArray(String[]::new)))
+                    .toList();
+            return new Subscribe(topic, subscribers, random.nextInt(3) > 0, time());
         }
 
         /** Keeps a backlog of several tenants moving, and changes their limits. */
