@@ -122,7 +122,7 @@ public final class ThreeNodeCluster {
     }
 
     /** Returns the node's data directory. */
-    Path directory(int node) {
+    public Path directory(int node) {
         return processes.directory().resolve("tmp").resolve(id(node));
     }
 

@@ -4,10 +4,12 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.Processes;
 import io.raftqueue.server.ThreeNodeCluster;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Nodes, three by default, started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
@@ -41,6 +43,13 @@ final class ShippedCluster implements AutoCloseable {
     /** Returns the leader's HTTP address. */
     HostPort leader() {
         return HostPort.parse(cluster.httpAddress(cluster.leader()), HostPort.Use.CONNECT);
+    }
+
+    /** Returns the size of the leader's log. */
+    long logBytes() {
+        File[] files =
+                cluster.directory(cluster.leader()).toFile().listFiles((directory, name) -> name.endsWith(".seg"));
+        return Stream.of(files).mapToLong(File::length).sum();
     }
 
     @Override
