@@ -139,8 +139,7 @@ class SourceMutantsTest {
                         "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
                         "return codec.decode(message);")),
         PRIORITY_WAITS_FOR_OLDER_MESSAGES(
-                "queue.StateScriptsTest#scripts",
-                change("queue/QueueData", "(ready.priority > 0 || ready.id <", "(ready.id <")),
+                "queue.StateScriptsTest#scripts", change("queue/QueueData", " || ready.priority > 0) {", ") {")),
         RETURNED_MESSAGE_REGAINS_A_LOST_NAME(
                 "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.lostName = true;", "")),
         STALE_MOVE_IS_APPLIED(
