@@ -1175,6 +1175,9 @@ final class ReferenceModel {
     private Result.Refused planCopies(
             ModelQueue topic, OutgoingMessage sending, int position, Message acked, Map<String, Draft> drafts) {
         Result.Refused first = isTooLarge(topic, sending) ? new Result.Refused(Refusal.TOO_LARGE, position) : null;
+        if (first == null && sending.timeToLiveMillis() > 0 && sending.delayMillis() >= sending.timeToLiveMillis()) {
+            first = new Result.Refused(Refusal.EXPIRES_FIRST, position);
+        }
         for (TopicModel.Subscription each : topic.topic.matching(sending.message())) {
             Draft draft = drafts.computeIfAbsent(each.queue(), name -> new Draft(queues.get(name), position, acked));
             draft.subscribed = true;
@@ -1237,7 +1240,8 @@ final class ReferenceModel {
             if ((queues.get(sends.get(i).queue()) == draft.queue || draft.copies.has(i))
                     && draft.queue.tenants.overflows(tenant, draft.live)) {
                 boolean named = sends.get(i).sending().scheduling().hasTenant();
-                return new Result.Refused(Refusal.QUEUE_FULL, i, named ? tenant : null);
+                String none = draft.copies.has(i) ? Result.Refused.NO_TENANT : null;
+                return new Result.Refused(Refusal.QUEUE_FULL, i, named ? tenant : none);
             }
         }
         return null;
