@@ -29,6 +29,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -46,6 +47,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,7 @@ final class Leases<T> implements WorkSource<T> {
     private final ReplicatedQueue<T> queue;
     final ReplicatedNode node;
     private final LimitedWarnings expiredLeases = new LimitedWarnings(100, LOG::warn);
+    private final LimitedWarnings refusedResults = new LimitedWarnings(100, LOG::warn);
     private final LimitedWarnings deadLetters = new LimitedWarnings(100, LOG::warn);
 
     Leases(ReplicatedQueue<T> queue, ReplicatedNode node) {
@@ -154,7 +157,36 @@ final class Leases<T> implements WorkSource<T> {
     @Override
     public CompletableFuture<List<LeasedDelivery<T>>> settle(
             List<LeasedDelivery<T>> deliveries, Settlement settlement) {
-        return settleLeased(downcast(deliveries), settlement).thenCompose(this::ackLateSuccesses);
+        return settleLeased(downcast(deliveries), settlement)
+                .thenCompose(this::ackLateSuccesses)
+                .exceptionallyCompose(failure -> settlement.kind() == Settlement.Kind.ACK
+                                && Causes.unwrap(failure) instanceof MessageTooLargeException refusal
+                        ? ackInParts(deliveries, refusal)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /**
+     * A server or proxy may have a lower size limit than this client, and then refuses all acks of a command. Halving it finds
+     * the result that is too large, whose message fails with the reason. It is returned as stale, because its nack also returns
+     * the rest of its run.
+     */
+    private CompletableFuture<List<LeasedDelivery<T>>> ackInParts(
+            List<LeasedDelivery<T>> deliveries, MessageTooLargeException refusal) {
+        if (deliveries.size() == 1) {
+            refusedResults.add(deliveries.get(0) + " failed: " + refusal.getMessage(), node.clock.nanoTime());
+            Settlement nack = Settlement.nack(ErrorText.of(refusal));
+            return settle(deliveries, nack).thenApply(stale -> {
+                if (stale.isEmpty()) {
+                    logIfDeadLettered(downcast(deliveries).get(0), nack);
+                }
+                return deliveries;
+            });
+        }
+        int half = deliveries.size() / 2;
+        return settle(deliveries.subList(0, half), Settlement.ack())
+                .thenCompose(first -> settle(deliveries.subList(half, deliveries.size()), Settlement.ack())
+                        .thenApply(second ->
+                                Stream.concat(first.stream(), second.stream()).toList()));
     }
 
     /**

@@ -310,7 +310,9 @@ final class HandlingWorker<T> implements Worker {
     }
 
     private void logStale(LeasedDelivery<T> message, Command<LeasedDelivery<T>> command) {
-        if (command.settlement.kind() == Settlement.Kind.ACK) {
+        LeasedDelivery.Attempt<T> last = message.lastAttempt(); // a nack, if its result was refused
+        if (command.settlement.kind() == Settlement.Kind.ACK
+                && (last == null || last.settlement().kind() != Settlement.Kind.NACK)) {
             String reason = queue.stale(message.id()).getMessage();
             staleWarnings.add(message + " was handled, and may be handled again: " + reason, clock.nanoTime());
         } else {
