@@ -61,7 +61,8 @@ public interface Delivery<T> extends AutoCloseable {
     /**
      * Sets the result that the ack of this delivery stores, as JSON; see {@link RaftQueue#outcome}. It goes with any ack through
      * this object or its batch, also one with sends or that of a worker, and is discarded if the delivery ends in another way.
-     * A queue without the setting {@code keepOutcomes} discards it too, and a warning is logged.
+     * A queue without the setting {@code keepOutcomes} discards it too, and a warning is logged. A listener or queue from
+     * the Spring Boot starter encodes it with the application's codecs.
      *
      * <pre>{@code orders.subscribe(4, order -> order.setResult("invoice-" + order.payload().id()));}</pre>
      *

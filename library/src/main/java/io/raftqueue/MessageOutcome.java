@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * deleted, and so can {@link State#TAKEN}, because a message that reached no consumer is returned. The other final states
  * change only to {@link State#UNKNOWN}.
  *
+ * <p>Jackson writes it as an object with {@code id}, {@code state} in lower case and, where they apply, {@code result} (JSON or
+ * text, otherwise {@code resultBase64}), {@code error}, {@code movedTo} and {@code movedId}. So a web controller can return it.
+ *
  * @since 0.5.0
  */
 public interface MessageOutcome {
@@ -50,7 +53,8 @@ public interface MessageOutcome {
     }
 
     /**
-     * Decodes the result as JSON, or returns null unless the message is done and has one.
+     * Decodes the result as JSON, or returns null unless the message is done and has one. A {@code String} or
+     * {@code byte[]} may also have been stored as it is. A queue from the Spring Boot starter uses the application's codecs.
      *
      * @throws CodecException with the result, if it cannot be decoded
      */

@@ -259,6 +259,7 @@ class ArchitectureTest {
                         INTERNAL + "command..",
                         INTERNAL + "httpclient..",
                         INTERNAL + "settings..",
+                        "com.fasterxml.jackson..",
                         "javax.crypto..",
                         "javax.net.ssl..",
                         "org.slf4j.."),

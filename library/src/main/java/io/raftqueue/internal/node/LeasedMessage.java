@@ -15,6 +15,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
+import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
 import java.util.List;
@@ -282,6 +283,15 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
             leaseDeadline =
                     Math.max(leaseDeadline, submittedAt + settlement.time().toNanos());
         }
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // the class is that of the value
+    public void setResult(Object value) {
+        Class<Object> type =
+                (Class<Object>) Objects.requireNonNull(value, "result").getClass();
+        ResultCodecs codecs = leases.resultCodecs();
+        setResult(value, codecs == null ? PayloadCodec.json(Object.class) : codecs.forResult(type));
     }
 
     @Override

@@ -28,6 +28,7 @@ import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
+import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.time.Clock;
@@ -75,6 +76,11 @@ final class Leases<T> implements WorkSource<T> {
 
     Clock clock() {
         return node.clock;
+    }
+
+    @Nullable
+    ResultCodecs resultCodecs() {
+        return queue.payloads.resultCodecs();
     }
 
     String receipt(long queueUid, DeliveryCommand.Delivery delivery) {

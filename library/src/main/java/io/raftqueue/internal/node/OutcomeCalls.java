@@ -37,20 +37,20 @@ final class OutcomeCalls {
     }
 
     MessageOutcome find(ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup) {
-        return describe(lookup, Calls.await(start(queue, handle, lookup, Duration.ZERO)));
+        return describe(queue, Calls.await(start(queue, handle, lookup, Duration.ZERO)));
     }
 
     CompletableFuture<MessageOutcome> await(
             ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Duration wait) {
         CompletableFuture<Report> call = start(queue, handle, lookup, wait);
         CompletableFuture<MessageOutcome> outcome =
-                Calls.completeOn(call, report -> describe(lookup, report), node.threads);
+                Calls.completeOn(call, report -> describe(queue, report), node.threads);
         Calls.whenDone(outcome, (done, failure) -> call.cancel(false));
         return outcome;
     }
 
-    private MessageOutcome describe(OutcomeLookup lookup, Report report) {
-        return ReportedOutcome.of(lookup.queue(), report, node.backend.formatLevel());
+    private MessageOutcome describe(ReplicatedQueue<?> queue, Report report) {
+        return ReportedOutcome.of(queue.name(), report, node.backend.formatLevel(), queue.payloads.resultCodecs());
     }
 
     private CompletableFuture<Report> start(

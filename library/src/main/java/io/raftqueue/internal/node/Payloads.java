@@ -6,11 +6,13 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Converts users' payloads to stored messages and back, and checks the limits. */
 final class Payloads<T> {
@@ -26,6 +28,12 @@ final class Payloads<T> {
         this.limits = new MessageLimits(queue, callLimits);
         this.traces = traces;
         this.clock = clock;
+    }
+
+    /** Returns the codecs of results, or null for the default ones. */
+    @Nullable
+    ResultCodecs resultCodecs() {
+        return codec instanceof ResultCodecs codecs ? codecs : null;
     }
 
     MessageBody encode(T payload, SendOptions options) {

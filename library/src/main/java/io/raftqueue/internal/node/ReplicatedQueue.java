@@ -75,7 +75,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     final ReplicatedNode node;
     private final String name;
-    private final Payloads<T> payloads;
+    final Payloads<T> payloads;
     private final HandleState handle;
     private final View view;
     final SendCommands<T> sendCommands;

@@ -1,5 +1,9 @@
 package io.raftqueue.internal.node;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.OutcomeSource;
@@ -7,25 +11,40 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.spi.ResultCodecs;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The public view of an outcome.
  *
  * @param body its result or error text, or null
+ * @param codecs those of its queue handle, or null for the default ones
  */
 record ReportedOutcome(
         String queue,
         StoredOutcome stored,
         State state,
-        @Nullable MessageBody body) implements MessageOutcome {
+        @Nullable MessageBody body,
+        @Nullable ResultCodecs codecs) implements MessageOutcome {
+    private static final Pattern JSON_TYPE = Pattern.compile("(?i)[^;]*[/+]json\\s*(;.*)?");
+
+    /** Reads decimals exactly, so that they are written again as they were. */
+    private static final ObjectReader ANY_JSON = new ObjectMapper()
+            .readerFor(Object.class)
+            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS, DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
     /**
      * @param formatLevel that of the cluster
      * @throws IllegalArgumentException if the queue cannot tell
      */
-    static MessageOutcome of(String queue, OutcomeSource.Report report, int formatLevel) {
+    static MessageOutcome of(
+            String queue, OutcomeSource.Report report, int formatLevel, @Nullable ResultCodecs codecs) {
         State state = switch (report.outcome().kind()) {
             case READY -> State.READY;
             case LEASED -> State.LEASED;
@@ -47,12 +66,33 @@ record ReportedOutcome(
                         "queue " + queue
                                 + " is a topic, and a forwarded send has no outcome: each subscriber has a copy with an id of its own; send to a subscriber to follow a message");
         };
-        return new ReportedOutcome(queue, report.outcome(), state, report.body());
+        return new ReportedOutcome(queue, report.outcome(), state, report.body(), codecs);
     }
 
     @Override
     public long id() {
         return stored.id();
+    }
+
+    @Override
+    public <R> @Nullable R result(Class<R> type) {
+        return result(codecFor(type));
+    }
+
+    /** Text and bytes may have been stored as JSON or as they are, so the content type decides. */
+    @SuppressWarnings("unchecked") // the type has been compared
+    private <R> PayloadCodec<R> codecFor(Class<R> type) {
+        boolean verbatim = type == String.class || type == byte[].class;
+        if (codecs != null && !(verbatim && isJson())) {
+            return codecs.forResult(type);
+        } else if (verbatim && !isJson()) {
+            return (PayloadCodec<R>) (type == String.class ? PayloadCodec.string() : PayloadCodec.bytes());
+        }
+        return PayloadCodec.json(type);
+    }
+
+    private boolean isJson() {
+        return body != null && JSON_TYPE.matcher(body.contentType()).matches();
     }
 
     @Override
@@ -77,6 +117,35 @@ record ReportedOutcome(
     @Override
     public long movedId() {
         return stored.movedId();
+    }
+
+    /** What Jackson 2 and 3 write, for example when a controller returns this outcome. */
+    @JsonValue
+    Map<String, Object> toJson() {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", id());
+        json.put("state", state.name().toLowerCase(Locale.ROOT));
+        if (state == State.DONE && body != null) {
+            try {
+                json.put(
+                        "result",
+                        isJson()
+                                ? ANY_JSON.readValue(body.payload())
+                                : PayloadCodec.string().decode(FetchedMessage.encoded(id(), body)));
+            } catch (Exception neitherJsonNorText) {
+                json.put("resultBase64", Base64.getEncoder().encodeToString(body.payload()));
+            }
+        }
+        String error = error();
+        if (error != null) {
+            json.put("error", error);
+        }
+        String movedTo = movedTo();
+        if (movedTo != null) {
+            json.put("movedTo", movedTo);
+            json.put("movedId", movedId());
+        }
+        return json;
     }
 
     @Override

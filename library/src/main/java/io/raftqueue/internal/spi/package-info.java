@@ -1,7 +1,7 @@
 /**
  * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals} for its
  * components, {@code RequestViews}, {@code BulkOperations} and {@code WorkerControl} for its queues,
- * {@code QueueChanges} for those who observe them, and
+ * {@code QueueChanges} for those who observe them, {@code ResultCodecs} for those who encode results, and
  * {@code RefusedRequest} for the errors of numbered requests.
  */
 @NullMarked
