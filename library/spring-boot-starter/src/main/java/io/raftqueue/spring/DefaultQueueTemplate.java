@@ -109,7 +109,7 @@ final class DefaultQueueTemplate implements QueueTemplate {
     @Override
     @SuppressWarnings("unchecked") // the factory's contract
     public <T> RaftQueue<T> queue(String name, Class<T> type) {
-        return provider.queue(name, (PayloadCodec<T>) codecs.codecFor(type));
+        return provider.queue(name, new CodecWithResults<>((PayloadCodec<T>) codecs.codecFor(type), codecs));
     }
 
     @SuppressWarnings("unchecked") // the factory's contract

@@ -125,7 +125,8 @@ record ListenerMethod(
         if (delivery instanceof FailureScope failure) {
             failure.reportFailureIn(observation::openScope);
         }
-        observation.<Exception>observeChecked(() -> invoke(parameter.view().of(delivery)));
+        observation.<Exception>observeChecked(
+                () -> ListenerResults.store(delivery, invoke(parameter.view().of(delivery))));
     }
 
     /** The messages of a batch have different traces, so the batch starts its own. */
@@ -146,7 +147,9 @@ record ListenerMethod(
             }
         }
         if (!arguments.isEmpty()) {
-            observations.listener(queue.name(), name, Map::of).<Exception>observeChecked(() -> invoke(arguments));
+            observations.listener(queue.name(), name, Map::of).<Exception>observeChecked(() -> {
+                invoke(arguments);
+            });
         }
     }
 
@@ -158,11 +161,12 @@ record ListenerMethod(
         }
     }
 
-    private void invoke(Object argument) throws Exception {
+    private @Nullable Object invoke(Object argument) throws Exception {
         try {
-            method.invoke(bean, parameter.view() == View.NOTHING ? new Object[0] : new Object[] {argument});
+            return method.invoke(bean, parameter.view() == View.NOTHING ? new Object[0] : new Object[] {argument});
         } catch (InvocationTargetException e) {
             ReflectionUtils.rethrowException(e.getTargetException());
+            throw e; // not reached
         }
     }
 }

@@ -94,7 +94,7 @@ final class ListenerScanner {
                         found.annotation() instanceof QueueScheduled
                                 ? "A job is a void instance method with no parameter or an Instant. Its cron has six"
                                         + " fields, from the second to the day of the week, such as \"0 30 2 * * *\"."
-                                : "A listener is a void instance method with one parameter: T, Message<T>, Delivery<T>,"
+                                : "A listener is an instance method with one parameter: T, Message<T>, Delivery<T>,"
                                         + " or a List of one of them. Check its attributes too.",
                         e);
             }
@@ -163,6 +163,7 @@ final class ListenerScanner {
 
     /** Returns nothing if the job is disabled. */
     private Optional<ListenerMethod> job(Found found, Object bean, QueueScheduled annotation) {
+        requireVoid(found, "");
         Parameter parameter = found.method().getParameterCount() == 0
                 ? new Parameter(false, View.NOTHING, Instant.class)
                 : parameter(found);
@@ -174,7 +175,8 @@ final class ListenerScanner {
             return Optional.empty();
         }
         var schedule = new Schedule(cron, attribute("zone", annotation.zone(), zone -> zone, "UTC"));
-        RaftQueue<?> queue = provider.queue(resolve(annotation.value()), JobTimer.TICKS);
+        RaftQueue<?> queue =
+                provider.queue(resolve(annotation.value()), new CodecWithResults<>(JobTimer.TICKS, codecs));
         return Optional.of(new ListenerMethod(
                 found.name(),
                 bean,
@@ -218,7 +220,14 @@ final class ListenerScanner {
                         || (annotation.batchSize().isEmpty()
                                 && annotation.linger().isEmpty()),
                 "batchSize and linger need a List parameter");
-        RaftQueue<?> plain = provider.queue(resolve(annotation.value()), codecs.codecFor(parameter.payloadType()));
+        if (parameter.batch()) {
+            requireVoid(
+                    found, ": to give each message of a batch a result, take a List<Delivery<T>> and call setResult");
+        } else if (found.method().getReturnType() != void.class) {
+            ListenerResults.checkType(found.method().getReturnType());
+        }
+        RaftQueue<?> plain = provider.queue(
+                resolve(annotation.value()), new CodecWithResults<>(codecs.codecFor(parameter.payloadType()), codecs));
         RaftQueue<?> queue = annotation.pipelined() ? plain.pipelined() : plain;
         int concurrency = attribute(
                 "concurrencyString", annotation.concurrencyString(), Integer::valueOf, annotation.concurrency());
@@ -245,6 +254,11 @@ final class ListenerScanner {
                 null);
     }
 
+    private static void requireVoid(Found found, String remedy) {
+        Class<?> type = found.method().getReturnType();
+        require(type == void.class, "it returns " + type.getSimpleName() + ", which would be ignored" + remedy);
+    }
+
     private static Parameter parameter(Found found) {
         Type[] types = found.method().getGenericParameterTypes();
         require(types.length == 1, "it has " + types.length + " parameters");
@@ -259,9 +273,6 @@ final class ListenerScanner {
 
     private static void checkSignature(Object bean, Class<?> type, Method method) {
         int modifiers = method.getModifiers();
-        require(
-                method.getReturnType() == void.class,
-                "it returns " + method.getReturnType().getSimpleName() + ", which would be ignored");
         require(!Modifier.isStatic(modifiers), "it is static");
         require(
                 !AopUtils.isCglibProxy(bean) || !(Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers)),

@@ -15,9 +15,14 @@ import java.lang.annotation.Target;
  * public void ship(Order order) { ... }
  * </pre>
  *
- * <p>The method returns {@code void} and has one parameter: the payload {@code T}, a {@link io.raftqueue.Message
+ * <p>The method has one parameter: the payload {@code T}, a {@link io.raftqueue.Message
  * Message&lt;T&gt;}, a {@link io.raftqueue.Delivery Delivery&lt;T&gt;}, or a {@code List} of one of these for batches.
  * It is called through the bean's proxy, so a {@code @Transactional} method commits before its message is acknowledged.
+ *
+ * <p>A value that the method returns is the {@linkplain io.raftqueue.Delivery#setResult(Object) result} of its message, unless
+ * it is null or an empty {@code Optional}. The queue needs the setting {@code keepOutcomes} to store it. If the value is too
+ * large or cannot be encoded, the message fails as if the method had thrown, but its transaction has committed. A batch
+ * listener returns {@code void}, and no listener may return a future or a reactive type.
  *
  * <p>Listeners start when the application is ready, and stop receiving when its shutdown begins. All string attributes
  * resolve <code>${...}</code> placeholders.

@@ -57,7 +57,8 @@ public interface QueueTemplate {
      * <p>The relay is at-least-once. The queue drops a repeat within its deduplication window, and a receiver can
      * recognize a later one by the header {@link #OUTBOX_ID}.
      *
-     * @return the value of that header: the idempotency key of {@code options} if there is one, or else a random UUID
+     * @return the value of that header: the idempotency key of {@code options} if there is one, or else a random UUID. It is
+     *     the message's key for {@link RaftQueue#outcomeByKey}, which reports it as unknown until it has been relayed
      * @throws org.springframework.transaction.IllegalTransactionStateException if no read-write transaction is active
      * @throws IllegalStateException if there is no outbox
      * @throws io.raftqueue.MessageTooLargeException if the payload exceeds {@code raftqueue.max-message-size}
@@ -65,6 +66,9 @@ public interface QueueTemplate {
      */
     String sendOnCommit(String queue, Object payload, SendOptions options);
 
-    /** Returns a handle with the whole API of a queue, such as {@code cancel} and its dead letters, that uses this template's codecs. */
+    /**
+     * Returns a handle with the whole API of a queue, such as {@code cancel}, its dead letters and outcomes. It uses this
+     * template's codecs for payloads and results.
+     */
     <T> RaftQueue<T> queue(String name, Class<T> type);
 }

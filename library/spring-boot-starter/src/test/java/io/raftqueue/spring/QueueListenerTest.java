@@ -182,6 +182,12 @@ class QueueListenerTest {
                         return new CompletableFuture<>();
                     }
                 }),
+                arguments("take a List<Delivery<T>> and call setResult", new Object() {
+                    @QueueListener("q")
+                    List<Order> ship(List<Order> orders) {
+                        return orders;
+                    }
+                }),
                 arguments("it is @Async", new Object() {
                     @Async
                     @QueueListener("q")
