@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The manual lists exactly the properties and attributes that exist. */
 class ManualTest {
-    private static Page manual() throws IOException {
-        Path file = Path.of("../docs/spring-boot.md");
+    private static Page manual(String name) throws IOException {
+        Path file = Path.of("../docs", name);
         return new Page(file, Files.readAllLines(file));
     }
 
@@ -38,7 +38,7 @@ class ManualTest {
             metadata.put(name, property.path("defaultValue").asText());
         });
         Map<String, String> table = new TreeMap<>();
-        for (List<String> row : manual().tables("## Properties")) {
+        for (List<String> row : manual("spring-boot.md").tables("## Properties")) {
             Page.code(row.get(0)).forEach(name -> table.put(name, row.get(1).replace("`", "")));
         }
         Page.olderNames().forEach(metadata::remove);
@@ -53,11 +53,11 @@ class ManualTest {
 
     @ParameterizedTest
     @CsvSource({
-        "io.raftqueue.spring.QueueListener, ## Listeners",
-        "io.raftqueue.spring.QueueScheduled, ## Recurring jobs"
+        "io.raftqueue.spring.QueueListener, spring-boot.md, ## Listeners",
+        "io.raftqueue.spring.QueueScheduled, spring-jobs.md, ## Attributes"
     })
-    void everyAttributeIsDocumented(Class<?> annotation, String heading) throws IOException {
-        assertThat(manual().tables(heading).stream().flatMap(row -> Page.code(row.get(0)).stream()))
+    void everyAttributeIsDocumented(Class<?> annotation, String page, String heading) throws IOException {
+        assertThat(manual(page).tables(heading).stream().flatMap(row -> Page.code(row.get(0)).stream()))
                 .containsAll(Stream.of(annotation.getDeclaredMethods())
                         .map(Method::getName)
                         .toList());

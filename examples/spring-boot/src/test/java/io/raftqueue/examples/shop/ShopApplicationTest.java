@@ -91,6 +91,17 @@ class ShopApplicationTest {
     }
 
     @Test
+    void aQuoteIsServedByTheIdOfItsJob() throws Exception {
+        String id = request("/quotes", "{\"id\":\"A-2\",\"cents\":990}").body();
+
+        await().untilAsserted(() -> assertThat(
+                        request("/quotes/" + id, null).body().replaceAll("\\d{4}-\\d\\d-\\d\\d", "DATE"))
+                .isEqualTo("{\"id\":" + id
+                        + ",\"state\":\"done\",\"result\":{\"totalCents\":1480,\"validUntil\":\"DATE\"}}"));
+        assertThat(request("/quotes/999", null).body()).isEqualTo("{\"id\":999,\"state\":\"unknown\"}");
+    }
+
+    @Test
     void metricsHaveTheNamesOfTheServer() {
         service.getBean(QueueTemplate.class).send("later", "a");
         RaftNode node = service.getBean(RaftNode.class);
