@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -296,10 +297,9 @@ final class AtomicSend {
         }
         for (Target target : targets.values()) {
             QueueData queue = target.queue;
-            Result.Refused full = queue == null || target.stored == 0 ? null : checkCapacity(queue, target);
+            Result.Refused full = queue == null ? null : checkCapacity(queue, target);
             if (queue != null && full != null && target.routes.stream().anyMatch(Route::mayDrop)) {
-                drop(queue, target);
-                full = target.stored == 0 ? null : checkCapacity(queue, target);
+                full = dropWhatDoesNotFit(queue, target);
             }
             if (queue != null && full != null) {
                 queues.touched.add(queue);
@@ -310,12 +310,31 @@ final class AtomicSend {
         return queues.hasCapacityFor(newQueues) ? null : new Result.Refused(Refusal.TOO_MANY_QUEUES);
     }
 
-    /** Takes back the messages that a full subscriber may miss, and counts the others again. */
-    private void drop(QueueData queue, Target target) {
+    /**
+     * Takes back the messages of the full tenants, and all that the subscriber may miss unless the rest then fits. Returns
+     * why it cannot store even what remains, or null.
+     */
+    private Result.@Nullable Refused dropWhatDoesNotFit(QueueData queue, Target target) {
+        if (target.limitsTenants()) {
+            var ofFullTenants = new BitSet();
+            target.positions.stream()
+                    .filter(position -> isTenantFull(queue, target, position))
+                    .forEach(ofFullTenants::set);
+            drop(queue, target, route -> route.drop(ofFullTenants));
+            if (checkCapacity(queue, target) == null) {
+                return null;
+            }
+        }
+        drop(queue, target, Route::dropAll);
+        return checkCapacity(queue, target);
+    }
+
+    /** Applies the action to the routes that may drop, and counts the remaining messages again. */
+    private void drop(QueueData queue, Target target, Consumer<Route> action) {
         for (Route route : target.routes) {
             if (route.mayDrop()) {
-                route.drop();
-                target.positions.andNot(route.positions);
+                action.accept(route);
+                target.positions.andNot(route.missed);
             }
         }
         target.newNames.clear();
@@ -330,22 +349,27 @@ final class AtomicSend {
     }
 
     private Result.@Nullable Refused checkCapacity(QueueData queue, Target target) {
-        if (!queue.hasCapacityFor(target.messages, target.bytes)) {
+        if (target.stored == 0) {
+            return null;
+        } else if (!queue.hasCapacityFor(target.messages, target.bytes)) {
             int position = target.routes.isEmpty() ? target.firstPosition : target.positions.nextSetBit(0);
             return refused(Refusal.QUEUE_FULL, target, position, null);
         }
         for (int i = 0; target.limitsTenants() && i < sendings.size(); i++) {
-            if (target.positions.get(i) || queueAt.apply(i).equals(queue.name())) {
+            if ((target.positions.get(i) || queueAt.apply(i).equals(queue.name())) && isTenantFull(queue, target, i)) {
                 OutgoingMessage item = sendings.get(i);
                 String tenant = TenantRules.nameOf(item.message(), queues.rules());
-                if (!TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L))) {
-                    String none = target.isForwarded(i) ? Result.Refused.NO_TENANT : null;
-                    return refused(
-                            Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : none);
-                }
+                String none = target.isForwarded(i) ? Result.Refused.NO_TENANT : null;
+                return refused(Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : none);
             }
         }
         return null;
+    }
+
+    /** Whether the command would take the tenant of this message beyond its limit. */
+    private boolean isTenantFull(QueueData queue, Target target, int position) {
+        String tenant = TenantRules.nameOf(sendings.get(position).message(), queues.rules());
+        return !TenantRules.hasCapacityFor(queue, tenant, target.tenants.getOrDefault(tenant, 0L));
     }
 
     private boolean hasKeyReserveFor(int newKeys) {

@@ -15,6 +15,9 @@ final class Publication {
         /** Their positions in the command. */
         final BitSet positions = new BitSet();
 
+        /** Those of them that the subscriber misses. */
+        final BitSet missed = new BitSet();
+
         private int firstSize;
         private boolean dropped;
 
@@ -30,9 +33,16 @@ final class Publication {
             return subscription.subscriber.dropWhenFull();
         }
 
-        /** Skips the subscriber for the whole command, so that it never gets a part of a batch. */
-        void drop() {
+        /** Skips the subscriber for the whole command, because its queue is full. */
+        void dropAll() {
             dropped = true;
+            drop(positions);
+        }
+
+        /** Skips the subscriber for those of these positions that it selects. */
+        void drop(BitSet unwanted) {
+            missed.or(unwanted);
+            missed.and(positions);
         }
 
         boolean isDropped() {
@@ -40,7 +50,7 @@ final class Publication {
         }
 
         boolean delivers(int position) {
-            return !dropped && positions.get(position);
+            return positions.get(position) && !missed.get(position);
         }
 
         /** Counts that the subscriber has refused the command. */
@@ -79,12 +89,12 @@ final class Publication {
         topic.published += messages;
         topic.unmatched += unmatched;
         for (Route route : routes) {
-            int count = route.positions.cardinality();
+            int forwarded = route.positions.cardinality() - route.missed.cardinality();
+            route.subscription.forwarded += forwarded;
+            route.subscription.dropped += route.missed.cardinality();
             if (route.dropped) {
-                route.subscription.dropped += count;
                 route.subscription.missingBytes = route.firstSize;
-            } else if (count > 0) {
-                route.subscription.forwarded += count;
+            } else if (forwarded > 0) {
                 route.subscription.missingBytes = 0;
             }
         }

@@ -46,6 +46,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -1148,13 +1149,13 @@ final class ReferenceModel {
         }
     }
 
-    /** The subscriptions that the latest check has skipped, each with the size of its first message. */
-    private final Map<TopicModel.Subscription, Integer> dropped = new HashMap<>();
+    /** Those of the latest check. */
+    private TopicModel.Drops dropped = new TopicModel.Drops();
 
     /** Returns why the messages cannot all be stored, or null. */
     private Result.Refused check(List<TargetedSend> sends, KeyUse keyUse, Message acked) {
         Map<String, Draft> drafts = new TreeMap<>();
-        dropped.clear();
+        dropped = new TopicModel.Drops();
         Result.Refused refused = check(sends, keyUse, acked, drafts);
         if (refused != null && refused.queue() != null) {
             drafts.get(refused.queue()).copies.onRefused(refused);
@@ -1181,7 +1182,7 @@ final class ReferenceModel {
         for (TopicModel.Subscription each : topic.topic.matching(sending.message())) {
             Draft draft = drafts.computeIfAbsent(each.queue(), name -> new Draft(queues.get(name), position, acked));
             draft.subscribed = true;
-            if (!dropped.containsKey(each)) {
+            if (!dropped.covers(each, sending.message())) {
                 draft.copies.add(position, each, sending.message());
                 Result.Refused refused = plan(draft, sending, position);
                 first = first == null ? refused : first;
@@ -1211,7 +1212,8 @@ final class ReferenceModel {
         if (invalid != null) {
             return invalid;
         }
-        for (Draft draft : drafts.values()) {
+        for (String name : drafts.keySet()) {
+            Draft draft = drafts.get(name);
             Result.Refused full = draft.stored > 0 && exceedsCapacity(draft.queue, draft.live)
                     ? new Result.Refused(
                             Refusal.QUEUE_FULL, draft.subscribed ? draft.positions.first() : draft.firstPosition)
@@ -1219,8 +1221,11 @@ final class ReferenceModel {
             Map<TopicModel.Subscription, Integer> droppable = bug == InjectedBug.FULL_SUBSCRIBER_ALWAYS_SKIPPED
                     ? draft.copies.firstSizes()
                     : draft.copies.droppable();
-            if (full != null && !droppable.isEmpty()) {
-                dropped.putAll(droppable);
+            Set<String> fullTenants = sends.stream()
+                    .map(send -> TopicModel.tenantOf(send.message()))
+                    .filter(tenant -> draft.queue.tenants.overflows(tenant, draft.live))
+                    .collect(Collectors.toSet());
+            if (full != null && dropped.widen(name, droppable, fullTenants)) {
                 return check(sends, keyUse, acked, drafts);
             } else if (full != null) {
                 draft.queue.refused += draft.stored;

@@ -688,6 +688,8 @@ class StateModelTest {
                 case 10, 11 -> new Command.SendAll(topic, List.of(message(), message()));
                 case 12, 13 -> new SendingCommand.SendMany(topic, targetedJobs(topic));
                 case 14 -> new Command.Purge(subscriber);
+                case 15 ->
+                    new Command.Configure(subscriber, Map.of(Setting.TENANT_MAX_MESSAGES, (long) random.nextInt(3)));
                 default -> new Command.Take(subscriber, 9, 0, true);
             };
         }

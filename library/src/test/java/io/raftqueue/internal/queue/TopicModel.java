@@ -13,6 +13,7 @@ import io.raftqueue.internal.text.HeaderFilter.Term;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -47,6 +48,38 @@ final class TopicModel {
                 case ABSENT -> value == null;
             };
         }
+    }
+
+    /** What the subscribers miss of one command. */
+    static final class Drops {
+        /** The subscriptions whose queues are full, each with the size of its first message. */
+        private final Map<Subscription, Integer> all = new HashMap<>();
+
+        /** The full tenants of each subscription. */
+        private final Map<Subscription, Set<String>> tenants = new HashMap<>();
+
+        /** Those that {@link #all} gets if the messages of the other tenants do not fit either. */
+        private final Map<String, Map<Subscription, Integer>> candidates = new HashMap<>();
+
+        /** Drops more for a queue that has no capacity, first the full tenants. Returns false if nothing is left to drop. */
+        boolean widen(String queue, Map<Subscription, Integer> droppable, Set<String> fullTenants) {
+            if (candidates.putIfAbsent(queue, droppable) == null) {
+                droppable.keySet().forEach(each -> tenants.put(each, fullTenants));
+                return true;
+            }
+            int before = all.size();
+            all.putAll(candidates.get(queue));
+            return all.size() > before;
+        }
+
+        boolean covers(Subscription subscription, MessageBody message) {
+            return all.containsKey(subscription)
+                    || tenants.getOrDefault(subscription, Set.of()).contains(tenantOf(message));
+        }
+    }
+
+    static String tenantOf(MessageBody message) {
+        return new ReferenceModel.Message(0, message, 0, 0).tenant();
     }
 
     /** The messages of one command that topics forward to one queue. */
@@ -114,14 +147,15 @@ final class TopicModel {
     }
 
     /** Counts a message, and passes on the subscribers that get it. */
-    void publish(MessageBody message, Map<Subscription, Integer> dropped, Consumer<String> store) {
+    void publish(MessageBody message, Drops dropped, Consumer<String> store) {
         published++;
         unmatched += matching(message).isEmpty() ? 1 : 0;
         for (Subscription each : matching(message)) {
-            each.missingBytes = dropped.getOrDefault(each, 0);
-            if (dropped.containsKey(each)) {
+            if (dropped.covers(each, message)) {
+                each.missingBytes = dropped.all.getOrDefault(each, each.missingBytes);
                 each.dropped++;
             } else {
+                each.missingBytes = 0;
                 each.forwarded++;
                 store.accept(each.queue());
             }
