@@ -127,7 +127,7 @@ class SourceMutantsTest {
                         "")),
         BLOCKED_PUT_SPINS(
                 "node.QueueViewTest#blockedPutWritesNothing",
-                change("node/QueueView", "if (hasCapacity(bytes) && (waited", "if ((waited"),
+                change("node/QueueView", "if (attempts && (waited", "if ((waited"),
                 change("node/QueueView", "return hasCapacity(bytes) && offer(element);", "return offer(element);")),
         BROWSE_IS_NOT_ATOMIC(
                 "node.BrowseTest#browseIsAConsistentSnapshot",

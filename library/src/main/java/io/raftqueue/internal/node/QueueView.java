@@ -64,6 +64,9 @@ import org.jspecify.annotations.Nullable;
 public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueue<T> {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /** The interval doubles up to this while sends are refused for a reason that the stats do not show. */
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final int UNKNOWN = -1;
 
     /** Up to this many messages are drained without first querying the queue size. */
@@ -123,15 +126,18 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
             throw new InterruptedException("interrupted before " + queue + " was accessed");
         }
         int bytes = UNKNOWN;
+        long interval = POLL_INTERVAL_NANOS;
         for (boolean waited = false; ; waited = true) {
             queue.checkOpen();
             if (bytes == UNKNOWN && limiting().stream().anyMatch(target -> target.maxBytes() > 0)) {
                 bytes = queue.bytesOf(element);
             }
             // The first attempt skips the lock, because most queues have capacity.
-            if (hasCapacity(bytes) && (waited ? offerUnderLock(element, bytes) : offer(element))) {
+            boolean attempts = hasCapacity(bytes);
+            if (attempts && (waited ? offerUnderLock(element, bytes) : offer(element))) {
                 return true;
             }
+            interval = attempts ? Math.min(2 * interval, MAX_BACKOFF_NANOS) : POLL_INTERVAL_NANOS;
             long now = node.clock.nanoTime();
             long remaining = timeoutNanos - (now - start);
             if (remaining <= 0) {
@@ -142,7 +148,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                         + TimeText.of(unit.toMillis(timeout)) + ": "
                         + node.backend.describeState());
             }
-            node.clock.parkUntil(now + Math.min(POLL_INTERVAL_NANOS, remaining));
+            node.clock.parkUntil(now + Math.min(interval, remaining));
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while " + queue + " was full, or had no leader");
             }

@@ -30,4 +30,18 @@ class TopicViewTest {
             assertThat(view.offer("small", 1, TimeUnit.MINUTES)).isTrue();
         }
     }
+
+    /** The stats do not tell whether a filter will match. */
+    @Test
+    void putThatIsRefusedBacksOff() throws InterruptedException {
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> topic = fixture.queue();
+            topic.addSubscription(Subscription.of("billing").whereAbsent("test"));
+            fixture.node.configureQueue("billing", new QueueSettings(1, 0)).join();
+            BlockingQueue<String> view = topic.asBlockingQueue();
+            view.add("a");
+            assertThat(view.offer("b", 500, TimeUnit.MILLISECONDS)).isFalse();
+            assertThat(topic.subscriptions().get(0).refused()).isBetween(1L, 5L);
+        }
+    }
 }
