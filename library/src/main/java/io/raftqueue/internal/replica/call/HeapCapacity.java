@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,35 +219,55 @@ public final class HeapCapacity implements AutoCloseable {
         RejectedSend last = rejectedTenants.get(new Tenant(queue, tenant));
         long bytes = last == null ? MESSAGE_BYTES + TENANT_BYTES : last.bytes();
         return isFull(queue, bytes, limits.stateForSends())
-                || fullTenants(queue, bytes, limits.stateForSends()).contains(tenant);
+                || fullTenants(queue, queue, bytes, limits.stateForSends()).contains(tenant);
     }
 
-    /** Returns the tenants that hold too much in relation to how much their queue may still grow; none if it is full. */
-    private Set<String> fullTenants(String queue, long addedBytes, long limit) {
+    /**
+     * Returns the tenants of a queue that hold too much in relation to how much {@code largest} may still grow; none if that
+     * is full.
+     */
+    private Set<String> fullTenants(String queue, String largest, long addedBytes, long limit) {
         Map<String, Long> tenants = usage.byTenant().getOrDefault(queue, Map.of());
-        if (tenants.isEmpty() || isFull(queue, MESSAGE_BYTES + TENANT_BYTES, limit)) {
+        if (tenants.isEmpty() || isFull(largest, MESSAGE_BYTES + TENANT_BYTES, limit)) {
             return Set.of();
         }
         long pending = inFlight.used() + addedBytes;
         long room = Math.max(
                 limit - state.used() - pending,
-                (RESERVE_FACTOR * remainingReserve(pending) - usedBy(queue)) / (RESERVE_FACTOR + 1));
+                (RESERVE_FACTOR * remainingReserve(pending) - usedBy(largest)) / (RESERVE_FACTOR + 1));
         return tenants.entrySet().stream()
                 .filter(tenant -> charged(tenant.getValue()) > TENANT_FACTOR * Math.max(0, room))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the exception for a send in which a full tenant has a message, or null. */
-    private @Nullable OverloadedException tenantRejection(Growth growth, String queue, long limit) {
+    /**
+     * Returns the exception for a send in which a full tenant has a message, or null.
+     *
+     * @param largest of the queues that grow. It will be full first, but may have no tenants: a topic holds only the keys
+     */
+    private @Nullable OverloadedException tenantRejection(Growth growth, String largest, long limit) {
+        if (usage.byTenant().isEmpty()) {
+            return null;
+        }
+        Map<String, Long> bytes = usage.byQueue();
+        return growth.queues().stream()
+                .sorted(Comparator.comparingLong(queue -> -bytes.getOrDefault(queue, 0L)))
+                .flatMap(queue -> Stream.ofNullable(tenantRejection(growth, queue, largest, limit)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private @Nullable OverloadedException tenantRejection(Growth growth, String queue, String largest, long limit) {
         long addedBytes = growth.bytes();
-        for (String tenant : fullTenants(queue, addedBytes, limit)) {
+        for (String tenant : fullTenants(queue, largest, addedBytes, limit)) {
             if (growth.tenants(queue).contains(tenant)) {
                 rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(addedBytes, nanoTime.getAsLong()));
                 return new OverloadedException("not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
                         + " " + TenantText.HEAP_SHARE_USED + " in this node's heap: queue " + queue + " takes "
                         + size(usedBy(queue)) + " of " + size(limits.heap())
+                        + (largest.equals(queue) ? "" : ", and queue " + largest + " " + size(usedBy(largest)))
                         + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
                         + " tenant, set tenantMaxMessages, or give all nodes more heap");
             }

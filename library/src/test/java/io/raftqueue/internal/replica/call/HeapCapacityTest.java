@@ -273,6 +273,24 @@ class HeapCapacityTest {
                 .isFalse();
     }
 
+    /** The outbox sends every message with a key, which the topic holds while its subscribers hold the tenants. */
+    @Test
+    void largeTenantIsRejectedFirstIfItsKeysFillTheTopic() {
+        apply(subscribe("t", subscriber("q", false)));
+        int sent = 0;
+        for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
+            apply(keyedAs("large", sent));
+        }
+        assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large has used up", "queue q");
+        assertThat(isRejected(keyedAs("small", sent))).isFalse();
+    }
+
+    private static Command keyedAs(String tenant, int number) {
+        var message =
+                new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.TENANT, tenant), 0, "k" + number);
+        return new SendingCommand.SendEach("t", List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
+    }
+
     @Test
     void fullQueueDoesNotRefuseAnAtomicSendThatAddsNothingToIt() {
         fillWithDelayed("q");
