@@ -219,7 +219,7 @@ final class MessageEncoder {
                     "The request include parameter that is not valid for this queue type.");
         }
         long millis = fifo || seconds < 0 ? -1 : seconds * 1000L;
-        if (queue.settings().expiresBeforeDelivery(fifo, millis, -1)) {
+        if (!queue.isTopic() && queue.settings().expiresBeforeDelivery(fifo, millis, -1)) {
             throw invalid("the delay must be shorter than the queue's MessageRetentionPeriod");
         }
         return millis;

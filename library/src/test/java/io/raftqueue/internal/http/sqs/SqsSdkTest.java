@@ -517,6 +517,20 @@ class SqsSdkTest {
     }
 
     @Test
+    void theRetentionPeriodOfTheSubscriberAppliesAndNotThatOfTheTopic() {
+        String topic = create(name, Map.of("MessageRetentionPeriod", "60"));
+        String billing = create(name + "-billing", Map.of());
+        subscribe(name, Subscription.of(name + "-billing"));
+
+        sqs.sendMessage(r -> r.queueUrl(topic).messageBody("a").delaySeconds(600));
+        set(billing, "MessageRetentionPeriod", "300");
+
+        assertThatThrownBy(() ->
+                        sqs.sendMessage(r -> r.queueUrl(topic).messageBody("b").delaySeconds(600)))
+                .hasMessageContainingAll("subscriber " + name + "-billing of topic", "Status Code: 400");
+    }
+
+    @Test
     void aFifoTopicDeduplicatesAndKeepsGroups() {
         String topic = create(name + ".fifo", Map.of("FifoQueue", "true"));
         String billing = create(name + "-billing.fifo", Map.of("FifoQueue", "true"));
