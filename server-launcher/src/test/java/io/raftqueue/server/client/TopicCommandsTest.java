@@ -111,6 +111,19 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         assertThat(stored(billing)).containsExactly("a");
     }
 
+    /** Its messages would come back for ever, and the other subscribers would get them in every round. */
+    @Test
+    void aMoveFromASubscriberToItsTopicIsRefused() {
+        queue.convertToTopic(List.of(Subscription.of(billing), Subscription.of(emails)));
+        queue.send("a");
+
+        CommandRun refused = run("move", billing, name, "--max=5");
+
+        assertThat(stored(emails)).containsExactly("a");
+        assertThat(refused.code()).isEqualTo(2);
+        assertThat(refused.err()).contains(billing + " subscribes to " + name, "unsubscribe");
+    }
+
     @Test
     void consumersOfATopicAreToldOfItsSubscribers() {
         queue.addSubscription(Subscription.of(billing));

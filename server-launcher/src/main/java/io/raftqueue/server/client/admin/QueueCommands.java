@@ -430,6 +430,10 @@ public final class QueueCommands {
                     BatchReader reader = BatchReader.open(client, from)) {
                 if (from.equals(to)) {
                     limitToHeldMessages(client);
+                } else if (client.subscribers(to).contains(from)) {
+                    throw CommandFailure.usage(
+                            from + " subscribes to " + to
+                                    + ", so its messages would come back for ever: move them to another queue, or unsubscribe it first");
                 }
                 try {
                     while (moved < max && moveBatch(client, reader)) {
