@@ -46,6 +46,12 @@ groups:
         expr: raftqueue_disk_free_bytes < 2 * raftqueue_disk_watermark_bytes
         annotations: { summary: "{{ $labels.instance }} is low on disk space, and sends will soon be rejected. Free up space." }
 
+      # The subscribers of a topic share their messages in the log, but a snapshot transfer has a copy for each.
+      - alert: QueueBacklogExceedsDisk
+        expr: sum by (job, instance) (raftqueue_queue_bytes) > sum by (job, instance) (raftqueue_log_bytes + raftqueue_disk_free_bytes)
+        for: 1m
+        annotations: { summary: "The queues hold more than the disk of {{ $labels.instance }} could, so a backup or a catch-up from a snapshot would not fit. Consume or purge the largest subscribers, or enlarge the disks." }
+
       - alert: QueueSendsRefused
         expr: max by (job) (raftqueue_sends_refused) == 1
         for: 10s

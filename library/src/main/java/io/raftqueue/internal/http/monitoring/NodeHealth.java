@@ -21,8 +21,12 @@ final class NodeHealth {
         this.status = status;
     }
 
-    /** Returns the issues, most severe first. */
-    static List<HealthIssue> of(NodeStatus status) {
+    /**
+     * Returns the issues, most severe first.
+     *
+     * @param backlogBytes the sum of all queues' bytes
+     */
+    static List<HealthIssue> of(NodeStatus status, long backlogBytes) {
         var issues = new NodeHealth(status);
         if (status.failed()) {
             issues.add(
@@ -39,6 +43,7 @@ final class NodeHealth {
         } else {
             issues.checkMembers();
             issues.checkDisk();
+            issues.checkBacklog(backlogBytes);
             issues.checkCertificate();
         }
         return issues.found;
@@ -172,6 +177,20 @@ final class NodeHealth {
                     false,
                     "The disk of " + status.id() + " is slow: p99 fsync latency is over 500 ms",
                     "Check what else is writing to it.");
+        }
+    }
+
+    /** The subscribers of a topic share their messages in the log, so the free space does not show what they need. */
+    private void checkBacklog(long bytes) {
+        double capacity = stat(NodeFigure.LOG_BYTES) + stat(NodeFigure.DISK_FREE_BYTES);
+        if (bytes > capacity) {
+            add(
+                    "backlog-exceeds-disk",
+                    false,
+                    "The queues hold " + mebibytes(bytes) + ", more than the " + mebibytes(capacity)
+                            + " that the disk of " + status.id() + " could hold",
+                    "A backup, and a node that catches up from a snapshot, need a copy for each subscriber of a topic."
+                            + " Consume or purge the largest queues, or enlarge the disks.");
         }
     }
 

@@ -63,7 +63,9 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         var issues = new ArrayList<HealthIssue>();
         if (clusterWide) {
             writeNodes(json, status);
-            issues.addAll(NodeHealth.of(status));
+            List<QueueStats> all = selectedQueue == null ? queues : node.queues();
+            issues.addAll(NodeHealth.of(
+                    status, all.stream().mapToLong(QueueStats::bytes).sum()));
         }
         Map<String, Long> moved = queues.stream()
                 .filter(queue -> queue.settings().deadLetterQueue() != null)

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** The descriptions of node and queue health issues. */
 class HealthIssuesTest {
     private static List<String> ofNodes(String leader, boolean otherReachable, String sendsRefused) {
-        return NodeHealth.of(SampleStatus.of(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
+        return NodeHealth.of(SampleStatus.of(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused), 0)
                 .stream()
                 .map(HealthIssue::description)
                 .toList();
@@ -128,9 +128,18 @@ class HealthIssuesTest {
         assertThat(ofNodes("node01", true, "")).contains("The disk of node01 is nearly full: 0 MiB free");
     }
 
+    /** The log and the free space of the sample are 3 bytes together. */
+    @Test
+    void backlogThatTheDiskCouldNotHoldIsReported() {
+        var status = SampleStatus.of(Role.FOLLOWER, "node01", List.of());
+
+        assertThat(NodeHealth.of(status, 3)).extracting(HealthIssue::kind).doesNotContain("backlog-exceeds-disk");
+        assertThat(NodeHealth.of(status, 4)).extracting(HealthIssue::kind).contains("backlog-exceeds-disk");
+    }
+
     @Test
     void removedNodeReportsOnlyRemoval() {
-        assertThat(NodeHealth.of(SampleStatus.of(Role.FOLLOWER, null, List.of("removed"), true)))
+        assertThat(NodeHealth.of(SampleStatus.of(Role.FOLLOWER, null, List.of("removed"), true), 0))
                 .extracting(HealthIssue::kind)
                 .containsExactly("removed");
     }
