@@ -24,7 +24,9 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
     private final List<NodeProcess> started = new ArrayList<>();
     private final List<Closeable> resources = new ArrayList<>();
     private final Thread onExit = new Thread(this::cleanUpOnExit, "processes-exit");
-    private Path directory = Path.of(".");
+
+    /** Null if the test failed before {@link #beforeEach}; JUnit calls {@link #afterEach} all the same. */
+    private Path directory;
 
     /** For use outside of JUnit's lifecycle: the caller invokes {@link #cleanUp}, which deletes the directory. */
     public static Processes in(Path directory) throws IOException {
@@ -101,7 +103,9 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
         for (Closeable resource : resources) {
             resource.close();
         }
-        delete(directory);
+        if (directory != null) {
+            delete(directory);
+        }
     }
 
     /** Also cleans up after an interrupted test. */

@@ -210,7 +210,7 @@ class ReleasedNodesIT {
     void nodeOfTheFifthReleaseJoinsAndAgreesOnLevel8() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
-        cluster.start(1);
+        cluster.start(1, ReleasedJars.of("2b8e069f")); // without an old member, the first send writes level 9
         awaitVoters(cluster.node(0), 2);
         assertThat(cluster.send(0, "in the snapshot").status()).isLessThan(300);
         assertThat(cluster.node(0).post("/snapshot", "").status()).isLessThan(300);
