@@ -32,7 +32,10 @@ public interface MessageOutcome {
         EXPIRED,
         /** It was cancelled, replaced, deleted or purged. */
         CANCELLED,
-        /** It was removed by a take or poll, which reports no success or failure. */
+        /**
+         * It was removed without a report of success or failure: by a take or poll, or by the commands {@code queue receive} and
+         * {@code queue move}.
+         */
         TAKEN,
         /**
          * The queue has no record of it: it was never sent, ended before {@code keepOutcomes} was set or too long ago, or was
@@ -71,7 +74,8 @@ public interface MessageOutcome {
 
     /**
      * Returns the queue that has stored the dead letter under a new id: its dead-letter queue, or the target of a redrive. After
-     * a redrive back from the dead-letter queue, that is its own queue. Null if it has not moved, or that queue was deleted.
+     * a redrive back from the dead-letter queue, that is its own queue. For a taken message, it is the target of
+     * {@code queue move}, unless that is a topic. Null if it has not moved, or that queue was deleted.
      */
     @Nullable
     String movedTo();

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Applies an ack, and stores results with the outcomes of the messages that it removes. It returns what the ack returns.
@@ -16,14 +17,19 @@ import java.util.function.UnaryOperator;
  *     {@link DeliveryCommand.SettleAnyDelivery} that acknowledges
  * @param positions the deliveries that have a result; at least one, ascending
  * @param results one for each position; or none if a disk had no space for them, so that these outcomes are forgotten
+ * @param unprocessed whether the messages were only printed or moved. They have no results, and count as taken, not done
  */
-public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> positions, List<MessageBody> results)
+public record AckWithResults(
+        DeliveryCommand.SettleCommand ack, List<Integer> positions, List<MessageBody> results, boolean unprocessed)
         implements DeliveryCommand.SettleCommand {
     /**
      * The bytes of results up to which a caller puts acks into one command. It then passes the limits of servers and proxies,
      * and shares its log entry with other commands.
      */
     public static final int PREFERRED_BYTES = 256 << 10;
+
+    private static final int WITH_RESULTS = 1;
+    private static final int UNPROCESSED = 2;
 
     public AckWithResults {
         positions = List.copyOf(positions);
@@ -33,6 +39,7 @@ public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> po
                 || (ack instanceof DeliveryCommand.SettleAnyDelivery any
                         && any.leaseMillis() == DeliveryCommand.SettleAnyDelivery.ACK);
         boolean valid = acks && !positions.isEmpty() && (results.isEmpty() || results.size() == positions.size());
+        valid &= !unprocessed || results.isEmpty();
         int previous = -1;
         for (int position : positions) {
             valid &= position > previous && position < ack.deliveries().size();
@@ -43,19 +50,29 @@ public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> po
         }
     }
 
+    public AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> positions, List<MessageBody> results) {
+        this(ack, positions, results, false);
+    }
+
+    /** Returns an ack that says that none of its messages was processed. */
+    public static AckWithResults ofUnprocessed(DeliveryCommand.SettleCommand ack) {
+        return new AckWithResults(
+                ack, IntStream.range(0, ack.deliveries().size()).boxed().toList(), List.of(), true);
+    }
+
     /** Returns the command without its results, if it has any, for a disk that has no space for them. */
     public static Command withoutResults(Command command) {
         if (command instanceof ClientCommand client && client.command() instanceof AckWithResults inner) {
             return new ClientCommand(client.session(), client.request(), client.position(), withoutResults(inner));
         }
         return command instanceof AckWithResults with
-                ? new AckWithResults(with.ack, with.positions, List.of())
+                ? new AckWithResults(with.ack, with.positions, List.of(), with.unprocessed)
                 : command;
     }
 
     /** Returns a copy with another form of the same ack. */
     public AckWithResults withAck(UnaryOperator<Command> change) {
-        return new AckWithResults((DeliveryCommand.SettleCommand) change.apply(ack), positions, results);
+        return new AckWithResults((DeliveryCommand.SettleCommand) change.apply(ack), positions, results, unprocessed);
     }
 
     @Override
@@ -85,7 +102,7 @@ public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> po
 
     @Override
     public void writeNumbers(LongConsumer out) {
-        out.accept(results.isEmpty() ? 0 : 1);
+        out.accept(unprocessed ? UNPROCESSED : results.isEmpty() ? 0 : WITH_RESULTS);
         out.accept(positions.size());
         int previous = -1;
         for (int position : positions) {
@@ -102,7 +119,7 @@ public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> po
     }
 
     static Command read(String queue, WireReader in, Bodies bodies) {
-        boolean hasResults = in.getFlag();
+        long form = in.getVarint(0, UNPROCESSED, "form of an ack");
         List<Integer> positions = new ArrayList<>();
         int position = -1;
         for (int left = in.getCount(1, MAX_DELIVERIES, 1, "number of results"); left > 0; left--) {
@@ -117,10 +134,10 @@ public record AckWithResults(DeliveryCommand.SettleCommand ack, List<Integer> po
             throw in.malformed("results for a command of tag " + tag.number);
         }
         List<MessageBody> results = new ArrayList<>();
-        while (hasResults && results.size() < positions.size()) {
+        while (form == WITH_RESULTS && results.size() < positions.size()) {
             results.add(bodies.next(in));
         }
-        return new AckWithResults(ack, positions, results);
+        return new AckWithResults(ack, positions, results, form == UNPROCESSED);
     }
 
     @Override

@@ -24,7 +24,9 @@ public enum OutcomeKind {
     /** Its queue lacks {@link Setting#KEEP_OUTCOMES}. */
     NOT_KEPT(12),
     /** Its queue is a topic, and did not store it. */
-    FORWARDED(13);
+    FORWARDED(13),
+    /** It was acknowledged unprocessed, together with the send of its copy. */
+    MOVED(14);
 
     private static final List<OutcomeKind> BY_NUMBER = List.of(values());
 
@@ -54,6 +56,11 @@ public enum OutcomeKind {
 
     public boolean isDead() {
         return !isPending() && number <= REDRIVEN.number;
+    }
+
+    /** Whether a message that has left its queue in this way was stored again, under a new id. */
+    public boolean hasSuccessor() {
+        return isDead() || this == MOVED;
     }
 
     /** See {@link StoredState#defaultError}. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id 0 if the key is unknown
  * @param bodyQueue with {@code body}, the log location of its result or error text; 0 if it has none
- * @param movedTo the queue that has stored the dead letter again; null if it has not moved, or that queue was deleted
+ * @param movedTo the queue that has stored the message again; null if it has not moved, or that queue was deleted
  * @param movedId its id there, or 0
  */
 public record StoredOutcome(
@@ -48,7 +48,7 @@ public record StoredOutcome(
         for (int left = in.getCount(0, MAX_PER_REQUEST, 6, "number of outcomes"); left > 0; left--) {
             outcomes.add(new StoredOutcome(
                     in.getNumber("id"),
-                    OutcomeKind.of((int) in.getVarint(0, OutcomeKind.FORWARDED.number(), "kind of an outcome")),
+                    OutcomeKind.of((int) in.getVarint(0, OutcomeKind.MOVED.number(), "kind of an outcome")),
                     in.getNumber("body queue"),
                     in.getNumber("id of a body"),
                     RedriveProgress.readOptional(in, "queue name"),

@@ -14,6 +14,7 @@ import io.raftqueue.internal.command.DeliveryCommand.SettleCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Causes;
@@ -79,6 +80,14 @@ final class AckResults {
                     result,
                     e);
         }
+    }
+
+    /** Marks an ack as one of messages that were not processed. Returns any other command as it is. */
+    Command unprocessed(Command command) {
+        boolean acks = command instanceof DeliveryCommand.Ack || command instanceof SendingCommand.AckAndSend;
+        return acks && node.backend.assumedFormatLevel() >= CommandCodec.LEVEL_9
+                ? AckWithResults.ofUnprocessed((SettleCommand) command)
+                : command;
     }
 
     /** Returns the ack of one delivery with its result, if it has one. */

@@ -295,7 +295,16 @@ public abstract class ReplicatedNode
 
     @Override
     public <T> RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
-        return ((ReplicatedQueue<T>) queue).numbered(session, request);
+        return ((ReplicatedQueue<T>) queue).withNumbering(new RequestNumbering(session, request));
+    }
+
+    @Override
+    public <T> RaftQueue<T> withUnprocessedAcks(RaftQueue<T> queue) {
+        var own = (ReplicatedQueue<T>) queue;
+        return own.withNumbering(() -> {
+            UnaryOperator<Command> position = own.nextPosition();
+            return command -> position.apply(results.unprocessed(command));
+        });
     }
 
     @Override

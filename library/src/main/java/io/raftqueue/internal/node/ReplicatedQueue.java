@@ -723,8 +723,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 new View(view.timeoutNanos, view.completionExecutor, view.workerMode, () -> consumer, view.numbering));
     }
 
-    RaftQueue<T> numbered(long session, long request) {
-        var numbering = new RequestNumbering(session, request);
+    RaftQueue<T> withNumbering(Supplier<UnaryOperator<Command>> numbering) {
         return with(new View(view.timeoutNanos, view.completionExecutor, view.workerMode, view.consumer, numbering));
     }
 

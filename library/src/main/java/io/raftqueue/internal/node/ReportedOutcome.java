@@ -53,7 +53,7 @@ record ReportedOutcome(
             case DONE -> State.DONE;
             case EXPIRED -> State.EXPIRED;
             case CANCELLED -> State.CANCELLED;
-            case TAKEN -> State.TAKEN;
+            case TAKEN, MOVED -> State.TAKEN;
             case UNKNOWN -> State.UNKNOWN;
             case NOT_KEPT ->
                 throw new IllegalArgumentException(

@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.packed.Image;
@@ -104,10 +105,33 @@ final class OutcomeRules {
             long id = deliveries.get(i).id();
             int index = Collections.binarySearch(command.positions(), i);
             if (seen.add(id) && index >= 0 && queue.tracked.find(id) == null) {
-                storeResult(command, index, id, queue, outcomes, batch);
+                if (command.unprocessed()) {
+                    recordUnprocessed(command.ack(), result, id, outcomes, batch);
+                } else {
+                    storeResult(command, index, id, queue, outcomes, batch);
+                }
             }
         }
         return result;
+    }
+
+    /** The only send of such an ack is the message's successor, unless a topic has forwarded it. */
+    private static void recordUnprocessed(
+            DeliveryCommand.SettleCommand ack, Result result, long id, OutcomeTable outcomes, BatchContext batch) {
+        QueueData target =
+                ack instanceof SendingCommand.AckAndSend move && move.sends().size() == 1
+                        ? batch.queues.find(move.sends().get(0).queue())
+                        : null;
+        if (target != null && target.topic == null && result instanceof Result.SentEach sent) {
+            outcomes.put(
+                    id,
+                    OutcomeKind.MOVED,
+                    entry -> entry.movedTo(target.uid(), sent.ids().get(0)),
+                    batch.runs);
+        } else {
+            outcomes.erase(id, batch.runs);
+            outcomes.add(id, 1, OutcomeKind.TAKEN, batch.runs.time);
+        }
     }
 
     /** A message whose result was dropped must not look like one that succeeded without any. */

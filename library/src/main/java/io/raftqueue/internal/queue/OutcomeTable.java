@@ -265,9 +265,9 @@ final class OutcomeTable {
         count(entry, 1);
     }
 
-    /** A successor in the same queue gets an outcome of its own. */
+    /** Only dead letters are followed. A successor in the same queue gets an outcome of its own. */
     private boolean isIndexed(Entry entry) {
-        return entry.target != 0 && entry.target != queue.uid();
+        return entry.kind.isDead() && entry.target != 0 && entry.target != queue.uid();
     }
 
     private void count(Entry entry, int sign) {
@@ -279,7 +279,7 @@ final class OutcomeTable {
     /**
      * Writes varints for the forgotten messages and the number of rows, then for each row: the distance from the previous
      * one; the count minus 1; the kind; the signed change of the time; the body and, unless that is 0, its bytes; for a
-     * dead letter, the target and the id there.
+     * message with a successor, the target and the id there.
      */
     void write(Image image) {
         image.out().putVarint(forgotten).putVarint(rows.size());
@@ -293,7 +293,7 @@ final class OutcomeTable {
                 if (entry.body > 0) {
                     out.putVarint(entry.bytes);
                 }
-                if (entry.kind.isDead()) {
+                if (entry.kind.hasSuccessor()) {
                     out.putVarint(entry.target).putVarint(entry.targetId);
                 }
                 end = entry.end();
@@ -312,17 +312,18 @@ final class OutcomeTable {
             long first = end + in.getVarint(0, nextId - end - 1, "distance of an outcome");
             long count = 1 + in.getVarint(0, nextId - first - 1, "length of a range of outcomes");
             OutcomeKind kind = OutcomeKind.of(
-                    (int) in.getVarint(OutcomeKind.FAILED.number(), OutcomeKind.TAKEN.number(), "kind of an outcome"));
+                    (int) in.getVarint(OutcomeKind.FAILED.number(), OutcomeKind.MOVED.number(), "kind of an outcome"));
             time += in.getSigned();
             long body = in.getVarint(0, queue.bodies.secondary.next() - 1, "body of an outcome");
             long bytes = body == 0 ? 0 : in.getSmallNumber("bytes of an outcome");
-            long target = kind.isDead() ? in.getVarint(1, Long.MAX_VALUE, "queue uid") : 0;
-            long targetId = kind.isDead() ? in.getVarint(1, Long.MAX_VALUE, "id of a successor") : 0;
+            long target = kind.hasSuccessor() ? in.getVarint(1, Long.MAX_VALUE, "queue uid") : 0;
+            long targetId = kind.hasSuccessor() ? in.getVarint(1, Long.MAX_VALUE, "id of a successor") : 0;
             boolean single = body > 0 || target > 0;
             if (time < 1
                     || time > Long.MAX_VALUE / 2
+                    || (kind.number() > OutcomeKind.TAKEN.number() && kind != OutcomeKind.MOVED)
                     || (single && count > 1)
-                    || bySuccessor.find(target, targetId) != null) {
+                    || (kind.isDead() && bySuccessor.find(target, targetId) != null)) {
                 throw in.malformed("the outcome of message " + first + " not allowed here");
             }
             insert(new Entry(first, count, kind, time, body, bytes, target, targetId));

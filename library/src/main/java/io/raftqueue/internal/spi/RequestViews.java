@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Views of a node's queues that serve one HTTP request. The defaults describe an application's own implementation or
+ * Views of a node's queues that serve one HTTP request or command. The defaults describe an application's own implementation or
  * wrapper of {@link RaftNode}, which has no such views.
  */
 public interface RequestViews {
@@ -38,6 +38,14 @@ public interface RequestViews {
      */
     default <T> @Nullable RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
         return null;
+    }
+
+    /**
+     * Returns a view of one of this node's queues for a tool that only prints or moves messages. The outcome of those that it
+     * acknowledges by receipt is taken, not done.
+     */
+    default <T> RaftQueue<T> withUnprocessedAcks(RaftQueue<T> queue) {
+        return queue;
     }
 
     /**

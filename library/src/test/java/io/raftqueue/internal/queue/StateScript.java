@@ -183,6 +183,9 @@ final class StateScript implements Changes {
     }
 
     private Command withResults(List<String> texts, Command ack) {
+        if (texts.equals(List.of("unprocessed"))) {
+            return AckWithResults.ofUnprocessed((DeliveryCommand.SettleCommand) ack);
+        }
         List<Integer> positions = IntStream.range(0, texts.size())
                 .filter(i -> !texts.get(i).equals("-"))
                 .boxed()
