@@ -22,7 +22,7 @@ final class CounterBaselines {
 
     /** By the ID of the series. */
     @GuardedBy("this")
-    private final Map<String, Double> ofTopics = new HashMap<>();
+    private final Map<String, Double> ofOptional = new HashMap<>();
 
     /** Whether the node has caught up. Until then, replaying its log raises the counters. */
     @GuardedBy("this")
@@ -54,7 +54,7 @@ final class CounterBaselines {
         if (!started && node.status().ready()) {
             for (QueueStats queue : node.queues()) {
                 baselines.put(queue.name(), queue);
-                ofTopics.putAll(Metric.topicValues(node, queue.name()));
+                ofOptional.putAll(Metric.optionalValues(node, queue.name()));
             }
             started = true;
         }
@@ -89,20 +89,20 @@ final class CounterBaselines {
         return Math.max(0, counter.applyAsDouble(now) - (baseline == null ? 0 : counter.applyAsDouble(baseline)));
     }
 
-    /** Returns how much a counter of a topic has grown since its baseline, or NaN if it no longer exists. */
+    /** Returns how much an optional counter has grown since its baseline, or NaN if it no longer exists. */
     synchronized double increaseOfSeries(String id, DoubleSupplier counter) {
         if (!tryStart()) {
             return 0;
         }
         double now = counter.getAsDouble();
-        if (now < ofTopics.getOrDefault(id, 0.0)) { // unsubscribed and subscribed again
-            ofTopics.remove(id);
+        if (now < ofOptional.getOrDefault(id, 0.0)) { // unsubscribed and subscribed again
+            ofOptional.remove(id);
         }
-        return now - ofTopics.getOrDefault(id, 0.0);
+        return now - ofOptional.getOrDefault(id, 0.0);
     }
 
     synchronized void onSeriesRemoved(String id) {
-        ofTopics.remove(id);
+        ofOptional.remove(id);
     }
 
     void close() {

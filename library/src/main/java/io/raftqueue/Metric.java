@@ -1,8 +1,8 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.spi.OptionalMetric;
+import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueMetric;
-import io.raftqueue.internal.spi.TopicMetric;
-import io.raftqueue.internal.spi.TopicSeries;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -130,7 +130,7 @@ public final class Metric {
     /**
      * Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. The
      * value of {@code raftqueue_queue_sends_refused} is unknown here; {@link #follow} reports it, and the
-     * metrics of topics.
+     * metrics of topics and outcomes.
      */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
@@ -167,19 +167,19 @@ public final class Metric {
                         : kind.of(stats, labels));
     }
 
-    static Metric ofTopic(TopicSeries series, CounterBaselines baselines) {
-        TopicMetric<?> metric = series.metric();
+    static Metric ofOptional(OptionalSeries series, CounterBaselines baselines) {
+        OptionalMetric<?> metric = series.metric();
         DoubleSupplier value =
                 metric.counter() ? () -> baselines.increaseOfSeries(series.id(), series.value()) : series.value();
         return new Kind<>(metric.name(), metric.counter(), metric.description(), DoubleSupplier::getAsDouble)
                 .of(() -> value, series.labels());
     }
 
-    /** Returns the current values of a topic's metrics, by {@link TopicSeries#id}. */
-    static Map<String, Double> topicValues(RaftNode node, String topic) {
-        return TopicSeries.of(node, topic).stream()
+    /** Returns the current values of a queue's optional metrics, by {@link OptionalSeries#id}. */
+    static Map<String, Double> optionalValues(RaftNode node, String queue) {
+        return OptionalSeries.of(node, queue).stream()
                 .collect(Collectors.toMap(
-                        TopicSeries::id, series -> series.value().getAsDouble()));
+                        OptionalSeries::id, series -> series.value().getAsDouble()));
     }
 
     private static @Nullable MemberStatus member(RaftNode node, String id) {
@@ -198,7 +198,7 @@ public final class Metric {
      *
      * <p>A registry needs 6 KB or more for the metrics of a queue. So they are registered for 5 queues per MiB of the
      * maximum heap, and for at least 1,000. Further queues get only the gauges
-     * that report refusals for lack of heap, and a warning is logged. Topics and subscriptions get five metrics for each of
+     * that report refusals for lack of heap, and a warning is logged. Topics, subscriptions and outcomes get five metrics for each of
      * those queues.
      *
      * @param register registers a metric and returns the registry's handle for it. Called during this method, and later

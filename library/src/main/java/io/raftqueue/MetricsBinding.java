@@ -1,8 +1,8 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueChanges;
-import io.raftqueue.internal.spi.TopicSeries;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,8 +27,8 @@ final class MetricsBinding<M> implements NodeListener {
 
     private static final int QUEUES_PER_MIB = 5;
 
-    /** The metrics of topics and subscriptions that may be registered for each queue of the limit. */
-    private static final int TOPIC_SERIES_PER_QUEUE = 5;
+    /** The metrics of topics, subscriptions and outcomes that may be registered for each queue of the limit. */
+    private static final int OPTIONAL_SERIES_PER_QUEUE = 5;
 
     final CounterBaselines baselines;
     private final RaftNode node;
@@ -47,15 +47,15 @@ final class MetricsBinding<M> implements NodeListener {
     @GuardedBy("this")
     private final Map<String, List<Registered<M>>> ofQueues = new HashMap<>();
 
-    /** By topic, and then by {@link TopicSeries#id}. */
+    /** By queue, and then by {@link OptionalSeries#id}. */
     @GuardedBy("this")
-    private final Map<String, Map<String, Registered<M>>> ofTopics = new HashMap<>();
+    private final Map<String, Map<String, Registered<M>>> ofOptional = new HashMap<>();
 
     @GuardedBy("this")
-    private long topicSeries;
+    private long optionalSeries;
 
     @GuardedBy("this")
-    private boolean warnedOfTopics;
+    private boolean warnedOfOptional;
 
     /** The queues beyond the limit, oldest first. They get their other metrics when queues are deleted. */
     @GuardedBy("this")
@@ -129,7 +129,7 @@ final class MetricsBinding<M> implements NodeListener {
             removeAll(ofQueues.remove(queue));
             reduced.remove(queue);
             baselines.onRemoved(queue);
-            syncTopic(queue, List.of());
+            syncOptional(queue, List.of());
         }
         while (!reduced.isEmpty() && hasRoom()) {
             String queue = reduced.iterator().next();
@@ -149,39 +149,39 @@ final class MetricsBinding<M> implements NodeListener {
                 }
                 addQueue(queue.name(), fits ? allKinds : refusalKinds);
             }
-            syncTopic(queue.name(), TopicSeries.of(node, queue.name()));
+            syncOptional(queue.name(), OptionalSeries.of(node, queue.name()));
         }
         version = changes.version();
     }
 
     @GuardedBy("this")
-    private void syncTopic(String topic, List<TopicSeries> current) {
-        Map<String, Registered<M>> registered = ofTopics.computeIfAbsent(topic, unused -> new HashMap<>());
+    private void syncOptional(String queue, List<OptionalSeries> current) {
+        Map<String, Registered<M>> registered = ofOptional.computeIfAbsent(queue, unused -> new HashMap<>());
         Set<String> ended = new HashSet<>(registered.keySet());
         current.forEach(series -> ended.remove(series.id()));
         for (String id : ended) {
             remove.accept(Objects.requireNonNull(registered.remove(id)).meter());
             baselines.onSeriesRemoved(id);
-            topicSeries--;
+            optionalSeries--;
         }
-        for (TopicSeries series : current) {
+        for (OptionalSeries series : current) {
             if (registered.containsKey(series.id())) {
                 continue;
             }
-            if (topicSeries < (long) TOPIC_SERIES_PER_QUEUE * limit) {
-                Metric metric = Metric.ofTopic(series, baselines);
+            if (optionalSeries < (long) OPTIONAL_SERIES_PER_QUEUE * limit) {
+                Metric metric = Metric.ofOptional(series, baselines);
                 registered.put(series.id(), new Registered<>(metric, register.apply(metric)));
-                topicSeries++;
-            } else if (!warnedOfTopics) {
-                warnedOfTopics = true;
+                optionalSeries++;
+            } else if (!warnedOfOptional) {
+                warnedOfOptional = true;
                 LOG.warn(
-                        "the metrics of further subscriptions, such as those of topic {}, would take too much heap;"
+                        "the metrics of further subscriptions and outcomes, such as those of {}, would take too much heap;"
                                 + " give this JVM more heap, or scrape GET /metrics",
-                        topic);
+                        queue);
             }
         }
         if (registered.isEmpty()) {
-            ofTopics.remove(topic);
+            ofOptional.remove(queue);
         }
     }
 
@@ -239,8 +239,8 @@ final class MetricsBinding<M> implements NodeListener {
         removeAll(ofNode);
         ofMembers.values().forEach(this::removeAll);
         ofQueues.values().forEach(this::removeAll);
-        for (String topic : List.copyOf(ofTopics.keySet())) {
-            syncTopic(topic, List.of());
+        for (String queue : List.copyOf(ofOptional.keySet())) {
+            syncOptional(queue, List.of());
         }
     }
 }

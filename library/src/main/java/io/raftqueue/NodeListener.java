@@ -19,7 +19,7 @@ public interface NodeListener {
      */
     default void membersChanged(List<MemberStatus> members) {}
 
-    /** Called when queues are created or deleted, and on a member when they subscribe or unsubscribe. See {@link RaftNode#queues()}. */
+    /** Called when queues are created or deleted, and on a member when they subscribe, unsubscribe, or start or stop keeping outcomes. See {@link RaftNode#queues()}. */
     default void queuesChanged() {}
 
     /** Called when a send is rejected because the queue or one of its tenants is full, at most once per second and queue. */

@@ -54,6 +54,8 @@ class InterfaceParityTest {
             List.of("RaftNode.addListener", "RaftNode.removeListener"),
             "an option of the route for settings",
             List.of("RaftQueue.extendTimeToLive"),
+            "part of the ack's request",
+            List.of("Delivery.setResult"),
             "part of the status",
             List.of("RaftNode.id"),
             "exposed by GET /metrics, through Metric",

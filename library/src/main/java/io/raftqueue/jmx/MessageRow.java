@@ -110,7 +110,7 @@ public record MessageRow(
         return text == null ? "" : text.regionMatches(true, 0, "<html>", 0, 6) ? " " + text : text;
     }
 
-    private static String preview(byte[] payload) {
+    static String preview(byte[] payload) {
         String text;
         try {
             text = StandardCharsets.UTF_8

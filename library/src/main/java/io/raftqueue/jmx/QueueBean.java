@@ -1,6 +1,7 @@
 package io.raftqueue.jmx;
 
 import io.raftqueue.Cancellation;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
@@ -185,6 +186,16 @@ final class QueueBean implements QueueMXBean {
     @Override
     public long getRefused() {
         return stat(QueueStats::refused);
+    }
+
+    @Override
+    public long getOutcomesKept() {
+        return NodeInternals.of(node).outcomesKept(name);
+    }
+
+    @Override
+    public long getOutcomesForgotten() {
+        return NodeInternals.of(node).outcomesForgotten(name);
     }
 
     @Override
@@ -516,6 +527,35 @@ final class QueueBean implements QueueMXBean {
             throw new IllegalArgumentException("queue " + subscriber + " does not subscribe to " + name);
         }
         return "queue " + subscriber + " no longer subscribes to " + name;
+    }
+
+    @Override
+    public String outcome(long id) {
+        if (id < 1) {
+            throw new IllegalArgumentException("no message has the id " + id);
+        }
+        return PlainErrors.call(() -> describe(queue().outcome(id)));
+    }
+
+    @Override
+    public String outcomeByKey(String key) {
+        return PlainErrors.call(() -> {
+            MessageOutcome outcome = queue().outcomeByKey(key);
+            if (outcome.id() == 0) {
+                throw new IllegalArgumentException(
+                        "queue " + name + " had no send with the key " + key + " within its deduplicationWindow");
+            }
+            return describe(outcome);
+        });
+    }
+
+    private static String describe(MessageOutcome outcome) {
+        EncodedMessage result = outcome.result(PayloadCodec.raw());
+        return outcome
+                + (outcome.error() == null ? "" : "\nerror: " + outcome.error())
+                + (result == null
+                        ? ""
+                        : "\nresult (" + result.contentType() + "): " + MessageRow.preview(result.payload()));
     }
 
     @Override

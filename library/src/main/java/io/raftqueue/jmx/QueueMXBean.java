@@ -105,6 +105,26 @@ public interface QueueMXBean {
     @Description("Messages rejected because the queue or their tenant was full, since it was created")
     long getRefused();
 
+    /**
+     * Returns 0 without the setting {@code keepOutcomes}.
+     *
+     * @since 0.5.0
+     */
+    @Description("Finished messages whose outcomes the queue remembers now")
+    default long getOutcomesKept() {
+        return 0;
+    }
+
+    /**
+     * Does not count outcomes that have expired.
+     *
+     * @since 0.5.0
+     */
+    @Description("Outcomes that were forgotten early for lack of heap or disk space, since the queue was created")
+    default long getOutcomesForgotten() {
+        return 0;
+    }
+
     @Description("Messages accepted per second, over about the last ten seconds")
     double getSentPerSecond();
 
@@ -353,6 +373,29 @@ public interface QueueMXBean {
     @Description("Stops forwarding to a subscriber, which keeps its messages")
     default String unsubscribe(@Description("The name of the subscriber, as subscriptions shows it") String queue) {
         throw new UnsupportedOperationException("unsubscribe");
+    }
+
+    /**
+     * Describes the {@linkplain io.raftqueue.RaftQueue#outcome outcome} of a message.
+     *
+     * @return text for people, with the first 1,000 characters of the result; its layout may change
+     * @since 0.5.0
+     */
+    @Description("Shows what has become of a message, with its result or error. Needs the setting keepOutcomes")
+    @Impact(Impact.Kind.READS)
+    default String outcome(@Description("The id that the send of the message returned") long id) {
+        throw new UnsupportedOperationException("outcome");
+    }
+
+    /**
+     * Like {@link #outcome}, by idempotency key.
+     *
+     * @since 0.5.0
+     */
+    @Description("Shows what has become of the message that was sent with an idempotency key")
+    @Impact(Impact.Kind.READS)
+    default String outcomeByKey(@Description("The idempotency key of the send") String key) {
+        throw new UnsupportedOperationException("outcomeByKey");
     }
 
     @Description("Permanently deletes one message, unless it is leased")

@@ -60,6 +60,8 @@ class AccessTest {
             "browse  GET     /queues/{}",
             "browse  GET     /queues/{}/messages",
             "browse  GET     /queues/{}/messages/{}",
+            "browse  GET     /queues/{}/messages/{}/outcome",
+            "browse  GET     /queues/{}/messages:outcome",
             "browse  GET     /queues/{}/messages:search",
             "browse  GET     /queues/{}/errors",
             "admin   POST    /queues/{}/dead-letters:requeue",

@@ -45,6 +45,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -272,6 +273,34 @@ class WebUiTest {
         for (String name : List.of("events", "events-billing", "events-audit", "events-search")) {
             NODES.get(0).deleteQueue(name).join();
         }
+    }
+
+    @Test
+    void aFinishedMessageIsFoundByItsId() {
+        RaftQueue<String> exports = queue("exports");
+        queue("exports-failed").changeSettings(Map.of("lease", "1m"));
+        exports.changeSettings(Map.of("keepOutcomes", "1h", "deadLetterQueue", "exports-failed"));
+        List<Long> ids = exports.sendAll(List.of("good", "bad"));
+        var good = exports.leaseAsync(Duration.ofMinutes(1)).join();
+        good.setResult(Map.of("<b>rows</b>", 12345678901234567L));
+        good.ack();
+        exports.leaseAsync(Duration.ofMinutes(1)).join().reject("no such customer");
+        Awaitility.await().until(() -> exports.outcome(ids.get(1)).movedTo() != null);
+
+        Page page = open("#/queues/exports/search?id=" + ids.get(0));
+        assertThat(page.locator(".outcome .tag")).hasText("done");
+        assertThat(page.locator(".outcome pre")).containsText("\"<b>rows</b>\": 12345678901234567");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-result.png")));
+
+        page.locator("input[type=search]").last().fill(ids.get(1).toString());
+        page.locator("input[type=search]").last().press("Enter");
+        assertThat(page.locator(".outcome .error-text")).hasText("no such customer");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-outcome.png")));
+        page.locator(".outcome a").click();
+        assertThat(page.locator("h1")).containsText("exports-failed");
+        assertThat(page.locator(".detail pre")).hasText("bad");
+        NODES.get(0).deleteQueue("exports").join();
+        NODES.get(0).deleteQueue("exports-failed").join();
     }
 
     @Test

@@ -232,6 +232,27 @@ class ConsoleTest {
     }
 
     @Test
+    void anOutcomeIsShownByIdOrKey() throws JMException {
+        fail("a", "no customer");
+        ObjectName bean = queueBean();
+        assertThat(catchThrowable(() -> invoke(bean, "outcome", 1L))).hasMessageContaining("keepOutcomes");
+        invoke(bean, "changeSetting", "keepOutcomes", "1h");
+        long dead = orders.deadLetters().browse(1).get(0).message().id();
+        long id = orders.send("b", SendOptions.none().key("B"));
+        var delivery = orders.leaseAsync(WAIT).join();
+        delivery.setResult(List.of(7));
+        delivery.ack();
+
+        assertThat(invoke(bean, "outcome", dead)).asString().endsWith("dead\nerror: no customer");
+        assertThat(invoke(bean, "outcome", id))
+                .isEqualTo(invoke(bean, "outcomeByKey", "B"))
+                .asString()
+                .endsWith("done\nresult (application/json): [7]");
+        assertThat(SERVER.getAttribute(bean, "OutcomesKept")).isEqualTo(1L);
+        assertThat(SERVER.getAttribute(bean, "OutcomesForgotten")).isEqualTo(0L);
+    }
+
+    @Test
     void aSendCreatesItsQueueAndTellsJsonFromText() throws JMException {
         assertThat(invoke(nodeBean(), "send", name, "{\"id\": 7}")).asString().contains("application/json");
         assertThat(invoke(queueBean(), "send", "grüß dich")).asString().contains("text/plain");

@@ -23,6 +23,7 @@ class MetricsPageTest {
                 .tables(
                         "### Queues",
                         "### Topics",
+                        "### Outcomes",
                         "### Node and cluster",
                         "### Replication",
                         "### Storage",
@@ -34,6 +35,7 @@ class MetricsPageTest {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("orders", PayloadCodec.string()).send("a");
             node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("orders"));
+            node.queue("orders", PayloadCodec.string()).changeSettings(Map.of("keepOutcomes", "1h"));
             await().until(() -> !node.queues().isEmpty());
             // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
             String exposed = new PrometheusExporter(node, Map.of(200, 1L), Map.of("plain", 0L))

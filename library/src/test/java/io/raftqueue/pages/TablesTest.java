@@ -106,8 +106,13 @@ class TablesTest {
     @Test
     void everyHttpRouteIsDocumented() throws Exception {
         Map<String, Set<String>> page = new HashMap<>();
-        for (String heading :
-                List.of("## Comments", "## Messages and queues", "## Topics", "## Workers", "## Administration")) {
+        for (String heading : List.of(
+                "## Comments",
+                "## Messages and queues",
+                "## Topics",
+                "## Workers",
+                "## Outcomes",
+                "## Administration")) {
             for (List<String> row : Page.of("server-launcher/docs/http-api.md").tables(heading)) {
                 for (String request : Page.code(row.get(0))) {
                     if (request.matches("(GET|POST|PUT|DELETE) /.*")) {

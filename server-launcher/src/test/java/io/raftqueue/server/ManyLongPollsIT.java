@@ -2,6 +2,9 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.server.chaos.HttpConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -13,6 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Checks that long-polling HTTP consumers need no threads: many wait at one follower, then each gets a message. Use
+ * Checks that long-polling HTTP consumers need no threads: many wait at one follower, then each gets a message or an outcome. Use
  * {@code -Dcrowd=10000} for a large run.
  */
 @Tag("campaign")
@@ -57,7 +63,7 @@ class ManyLongPollsIT {
             String address = cluster.httpAddress(follower);
             for (int started = 0; started < CLIENTS; started += CONNECT_BATCH) {
                 for (int i = 0; i < CONNECT_BATCH && started + i < CLIENTS; i++) {
-                    startLongPoll(selector, address);
+                    startLongPoll(selector, address, "POST /queues/orders/lease");
                 }
                 assertThat(sender.exchange("GET", "/queues", "", 30_000).status())
                         .isEqualTo(200); // other requests are still served
@@ -78,6 +84,39 @@ class ManyLongPollsIT {
             }
         }
         assertThat(received).as("each message once").hasSize(CLIENTS);
+    }
+
+    @Test
+    void eachWaitingCallerGetsItsOutcome() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
+        int follower = (cluster.leader() + 1) % 3;
+        try (Selector selector = Selector.open();
+                RaftQueueClient client = RaftQueueClient.builder()
+                        .to(cluster.httpAddress(follower))
+                        .open()) {
+            RaftQueue<String> jobs = client.queue("jobs", PayloadCodec.string());
+            jobs.changeSettings(Map.of("keepOutcomes", "1h"));
+            List<Long> ids = jobs.sendAll(Collections.nCopies(CLIENTS, "job"));
+            for (int i = 0; i < CLIENTS; i++) {
+                startLongPoll(
+                        selector,
+                        cluster.httpAddress(follower),
+                        "GET /queues/jobs/messages/" + ids.get(i) + "/outcome");
+                if (i % CONNECT_BATCH == 0) {
+                    assertThat(jobs.size()).isEqualTo(CLIENTS); // other requests are still served
+                }
+            }
+            assertThat(threads(cluster.node(follower).pid())).isLessThanOrEqualTo(MAX_THREADS);
+
+            jobs.subscribe(8, job -> job.setResult(List.of(job.id())));
+            while (responses < CLIENTS) {
+                readResponses(selector, 1_000);
+            }
+            assertThat(received).isEqualTo(new TreeSet<>(ids));
+            for (SelectionKey key : selector.keys()) {
+                key.channel().close();
+            }
+        }
     }
 
     /**
@@ -105,12 +144,12 @@ class ManyLongPollsIT {
                 .isEqualTo(201);
     }
 
-    private static void startLongPoll(Selector selector, String address) throws IOException {
+    private static void startLongPoll(Selector selector, String address, String request) throws IOException {
         int colon = address.lastIndexOf(':');
         SocketChannel channel = SocketChannel.open(
                 new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))));
-        channel.write(ByteBuffer.wrap(
-                ("POST /queues/orders/lease?wait=4m HTTP/1.1\r\nHost: " + address + "\r\nContent-Length: 0\r\n\r\n")
+        channel.write(
+                ByteBuffer.wrap((request + "?wait=4m HTTP/1.1\r\nHost: " + address + "\r\nContent-Length: 0\r\n\r\n")
                         .getBytes(StandardCharsets.US_ASCII)));
         channel.configureBlocking(false);
         channel.register(selector, SelectionKey.OP_READ, new Client());

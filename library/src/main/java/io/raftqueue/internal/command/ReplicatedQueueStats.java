@@ -345,6 +345,10 @@ public record ReplicatedQueueStats(
         return maxMessages() == 0 ? Long.MAX_VALUE : Math.max(0, maxMessages() - liveMessages());
     }
 
+    public boolean keepsOutcomes() {
+        return settings().get(Setting.KEEP_OUTCOMES) > 0;
+    }
+
     /** Whether the queue forwards its sends instead of storing them. Always false on a client. */
     public boolean isTopic() {
         return !topic.subscribers().isEmpty();

@@ -63,7 +63,9 @@ final class StateWatcher extends BodyIndexUpdater {
     public void stats(ReplicatedQueueStats now) {
         ReplicatedQueueStats before = table.put(now);
         headerSizes.onChanged(before, now);
-        if (before == null || !before.topic().hasSubscribersOf(now.topic())) {
+        if (before == null
+                || !before.topic().hasSubscribersOf(now.topic())
+                || before.keepsOutcomes() != now.keepsOutcomes()) {
             events.queuesChanged();
         }
         if (now.refused() > (before == null ? 0 : before.refused())) {

@@ -2,6 +2,7 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.SubscriberReport;
@@ -56,6 +57,23 @@ public interface NodeInternals {
         RawQueues raw = rawQueues();
         ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
         return stats == null ? TopicStats.NONE : stats.topic();
+    }
+
+    /** Returns the counts of a queue's outcomes from local state, or null unless it has {@code keepOutcomes}. Never blocks. */
+    default @Nullable OutcomeStats outcomeStats(String queue) {
+        RawQueues raw = rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
+        return stats == null || !stats.keepsOutcomes() ? null : stats.outcomes();
+    }
+
+    default long outcomesKept(String queue) {
+        OutcomeStats stats = outcomeStats(queue);
+        return stats == null ? 0 : stats.kept();
+    }
+
+    default long outcomesForgotten(String queue) {
+        OutcomeStats stats = outcomeStats(queue);
+        return stats == null ? 0 : stats.forgotten();
     }
 
     /** Whether the queue has subscriptions, by local state. */

@@ -84,6 +84,17 @@ function remark(message) {
   return holder || headline(lastError(message)) || (message.blockedBy && `waits for message ${message.blockedBy}`);
 }
 
+/** Shows the result of an outcome as the body of a message is shown. */
+export function resultView({id, contentType, result, resultBase64}) {
+  const body = content({contentType, payload: result, payloadBase64: resultBase64});
+  return [
+    h('pre', {tabindex: 0, 'aria-label': `Result of message ${id}`}, body.text.slice(0, MAX_TEXT_LENGTH)),
+    h('p', {class: 'muted'}, `${contentType} · ${bytes(body.sent.length)}`, isTruncated(body) && ' · truncated; the command queue outcome prints all of it'),
+  ];
+}
+
+const isTruncated = body => body.text.length > MAX_TEXT_LENGTH || (body.kind === 'bytes' && body.sent.length > MAX_HEX_BYTES);
+
 /** A list of expandable messages. `selectable` is for dead letters of one place, and `holder` is the dead-letter queue. */
 export function messageList(queue, roles, onChange, {holder = null, selectable = false, showState = false, expanded = false}) {
   const mayChange = message => roles.includes('admin') && (!message.movedTo || holder.admin);
@@ -173,11 +184,10 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
         .filter(([name]) => !(name === ':origin' && origin(message)) && !(name === ':error' && (message.error == null || message.movedTo)))
         .map(([name, value]) => [`Header ${name}`, value]),
     ];
-    const truncated = body.text.length > MAX_TEXT_LENGTH || (body.kind === 'bytes' && body.sent.length > MAX_HEX_BYTES);
     return h('div', {class: 'detail'},
       lastError(message) && h('p', {class: 'error-text'}, lastError(message)),
       h('pre', {tabindex: 0, 'aria-label': `Body of message ${message.id}`}, body.text.slice(0, MAX_TEXT_LENGTH)),
-      truncated && h('p', {class: 'muted'}, 'Truncated. Save the message to see all of it.'),
+      isTruncated(body) && h('p', {class: 'muted'}, 'Truncated. Save the message to see all of it.'),
       h('dl', {}, properties.filter(([, value]) => value != null && value !== '')
         .map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, String(value))))),
       h('div', {class: 'buttons'},

@@ -2,16 +2,43 @@
 
 import {h} from './dom.js';
 import {messages} from './json.js';
-import {messageList} from './messages.js';
+import {messageList, resultView} from './messages.js';
 import {scan, withMoved} from './scan.js';
 import {queuePath, request} from './server.js';
 
 const PAGE_SIZE = 50;
 const FIELDS = {text: 'Any text', id: 'Message id', name: 'Name', key: 'Key', group: 'Group', tenant: 'Tenant', header: 'Header', error: 'Error id'};
+const ENDINGS = {
+  done: 'was acknowledged',
+  dead: 'became a dead letter',
+  expired: 'expired before it was processed',
+  cancelled: 'was cancelled, replaced, deleted or purged',
+  taken: 'was removed without a report of success or failure',
+};
 
 /** The URL of a search. */
 export const searchUrl = (queue, field, value) =>
   `#/queues/${encodeURIComponent(queue)}/search?${new URLSearchParams({[field]: value})}`;
+
+/** Shows what became of a message that has left its queue, or why the queue cannot tell. */
+async function outcomeView(queue, id, notFound) {
+  let outcome;
+  try {
+    [outcome] = messages(`[${(await request('GET', `${queuePath(queue)}/messages/${encodeURIComponent(id)}/outcome`)).trim()}]`);
+  } catch (error) {
+    return h('p', {class: 'none', role: 'alert'}, notFound, error.status !== 404 && ` (${error.message})`);
+  }
+  const {state, error, movedTo, movedId, contentType} = outcome;
+  if (!ENDINGS[state]) {
+    return h('p', {class: 'none', role: 'alert'}, notFound, state === 'unknown' ? ' (its outcome is not known either)' : ` (it is ${state} again)`);
+  }
+  return h('div', {class: 'detail outcome'},
+    h('p', {}, h('span', {class: state === 'dead' ? 'tag critical' : 'tag'}, state),
+      ` Message ${outcome.id} ${ENDINGS[state]}${state !== 'done' ? '' : contentType ? ', with this result' : ', without a result'}.`,
+      movedTo && [' It moved to ', h('a', {href: searchUrl(movedTo, 'id', movedId)}, `message ${movedId} of ${movedTo}`), '.']),
+    error && h('p', {class: 'error-text'}, error),
+    contentType && resultView(outcome));
+}
 
 /** Returns the search form and the results for the criterion in `params`. */
 export async function searchView(queue, params, roles, holder, onChange) {
@@ -30,7 +57,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
     }
   }}, select, input, h('button', {class: 'primary'}, 'Search'));
   if (!value) {
-    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, tenants, headers and errors.')];
+    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, tenants, headers and errors. With keepOutcomes, a message id also finds a finished message.')];
   }
   const list = messageList(queue, roles, onChange, {holder, showState: true, expanded: field === 'id'});
   if (field === 'id') {
@@ -38,7 +65,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
       list.add(messages(`[${(await request('GET', `${queuePath(queue)}/messages/${encodeURIComponent(value)}`)).trim()}]`));
       return [form, list.element];
     } catch (error) {
-      return [form, h('p', {class: 'none', role: 'alert'}, error.message)];
+      return [form, error.status === 404 ? await outcomeView(queue, value, error.message) : h('p', {class: 'none', role: 'alert'}, error.message)];
     }
   }
   const none = h('p', {class: 'none', hidden: true}, 'No message matches. Messages that were consumed are not kept.');

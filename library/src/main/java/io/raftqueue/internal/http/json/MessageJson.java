@@ -92,22 +92,27 @@ public final class MessageJson {
         if (!declared.isEmpty()) {
             out.write(",\"headers\":" + Json.object(declared));
         }
+        appendPayload(out, "payload", message, mode);
+        out.write(extraFields + "}");
+    }
+
+    /** Writes a comma and the payload: as the field {@code name}, as that field with the suffix Base64, or as both. */
+    public static void appendPayload(ResponseBuffer out, String name, EncodedMessage message, PayloadMode mode) {
         byte[] payload = message.payload();
         Form form = mode.form(message.contentType(), payload);
-        out.write(form == Form.BYTES ? ",\"payloadBase64\":" : ",\"payload\":");
+        out.write(",\"" + name + (form == Form.BYTES ? "Base64\":" : "\":"));
         switch (form) {
             case JSON -> {
                 byte[] sanitized = mode.embeddable(payload);
                 Json.compact(sanitized, out::write);
                 if (sanitized != payload) { // also include the exact bytes, for clients that need the original
-                    out.write(",\"payloadBase64\":");
+                    out.write(",\"" + name + "Base64\":");
                     base64(payload, out);
                 }
             }
             case TEXT -> Json.quote(payload, out);
             case BYTES -> base64(payload, out);
         }
-        out.write(extraFields + "}");
     }
 
     public static void base64(byte[] bytes, ResponseBuffer out) {

@@ -5,11 +5,12 @@ import io.raftqueue.Metric;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.QueueMetric;
-import io.raftqueue.internal.spi.TopicMetric;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -56,10 +57,10 @@ public final class PrometheusExporter {
                 .map(QueueStats::name)
                 .filter(internals::isTopic)
                 .toList();
-        for (TopicMetric<TopicStats> metric : TopicMetric.OF_TOPIC) {
+        for (OptionalMetric<TopicStats> metric : OptionalMetric.OF_TOPIC) {
             addPieces(pieces, metric, topics, topic -> topicSample(metric, topic, "", internals.topic(topic)));
         }
-        for (TopicMetric<SubscriberReport> metric : TopicMetric.OF_SUBSCRIPTION) {
+        for (OptionalMetric<SubscriberReport> metric : OptionalMetric.OF_SUBSCRIPTION) {
             addPieces(
                     pieces,
                     metric,
@@ -72,20 +73,35 @@ public final class PrometheusExporter {
                                     ",subscriber=\"" + each.stats().queue() + '"',
                                     each)));
         }
+        List<String> keeping = queueBatches.stream()
+                .flatMap(List::stream)
+                .map(QueueStats::name)
+                .filter(queue -> internals.outcomeStats(queue) != null)
+                .toList();
+        for (OptionalMetric<OutcomeStats> metric : OptionalMetric.OF_OUTCOMES) {
+            addPieces(pieces, metric, keeping, queue -> {
+                OutcomeStats stats = internals.outcomeStats(queue);
+                if (stats != null) {
+                    line(
+                            metric.name() + labelled("queue", queue),
+                            number(metric.value().applyAsDouble(stats)));
+                }
+            });
+        }
         pieces.add(piece(this::serverMetrics));
         return pieces;
     }
 
     private void addPieces(
-            List<Supplier<String>> pieces, TopicMetric<?> metric, List<String> topics, Consumer<String> writer) {
-        if (!topics.isEmpty()) {
+            List<Supplier<String>> pieces, OptionalMetric<?> metric, List<String> queues, Consumer<String> writer) {
+        if (!queues.isEmpty()) {
             pieces.add(
                     piece(() -> header(metric.name(), metric.counter() ? "counter" : "gauge", metric.description())));
-            topics.forEach(topic -> pieces.add(piece(() -> writer.accept(topic))));
+            queues.forEach(queue -> pieces.add(piece(() -> writer.accept(queue))));
         }
     }
 
-    private <S> void topicSample(TopicMetric<S> metric, String topic, String moreLabels, S source) {
+    private <S> void topicSample(OptionalMetric<S> metric, String topic, String moreLabels, S source) {
         line(
                 metric.name() + "{topic=\"" + topic + '"' + moreLabels + "}",
                 number(metric.value().applyAsDouble(source)));

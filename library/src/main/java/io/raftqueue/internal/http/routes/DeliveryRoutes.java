@@ -12,6 +12,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -123,18 +124,37 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     /**
-     * The body may contain messages to send atomically with the ack:
-     * {@code {"sends":[{"queue":"mails","payload":"hi"}]}}.
+     * The body may contain a result to store and messages to send, atomically with the ack:
+     * {@code {"result":42,"sends":[{"queue":"mails","payload":"hi"}]}}.
      */
     private CompletableFuture<Response> ack(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        if (Json.isEmptyBody(call.body())) {
-            return settle(call, timeout, Settlement.ack());
+        SendJson.Ack body = Json.isEmptyBody(call.body()) ? new SendJson.Ack(null, null) : SendJson.ack(call.body());
+        EncodedMessage result = body.result();
+        List<SendJson.Outgoing> outgoing = body.sends();
+        Consumer<Sends> sends = outgoing == null ? none -> {} : SendJson.permitted(call, node, outgoing);
+        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        if (isUnprocessed(call, result != null)) {
+            queue = RequestViews.of(node).withUnprocessedAcks(queue);
         }
-        Consumer<Sends> sends = SendJson.permitted(call, node, SendJson.sends(call.body()));
-        return queues.queue(call, timeout)
-                .ackAsync(call.uri().path().get(3), sends)
-                .thenApply(ids -> Response.json(200, QueueRoutes.ids(ids)));
+        if (result == null && outgoing == null) {
+            return settle(call, queue, Settlement.ack());
+        }
+        String receipt = call.uri().path().get(3);
+        return (result == null
+                        ? queue.ackAsync(receipt, sends)
+                        : queue.ackAsync(receipt, result, PayloadCodec.raw(), sends))
+                .thenApply(ids -> outgoing == null ? Response.empty(204) : Response.json(200, QueueRoutes.ids(ids)));
+    }
+
+    /** It is a header, which a node that keeps no outcomes ignores, whereas it would refuse a parameter. */
+    private static boolean isUnprocessed(Call call, boolean hasResult) {
+        String outcome = call.header("Raftqueue-Outcome");
+        if (outcome != null && (hasResult || !outcome.equalsIgnoreCase("taken"))) {
+            throw Problem.MALFORMED.reject(
+                    "nothing was acknowledged: header Raftqueue-Outcome must be taken, and the ack must then have no result");
+        }
+        return outcome != null;
     }
 
     private void addSettleRoute(
@@ -143,22 +163,22 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 "POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(Operation.RECEIVE), call -> {
                     Duration timeout = TimeParameters.timeout(call, parameters);
                     Unsupported.rejectBody(call);
-                    return settle(call, timeout, settlement.apply(call));
+                    Settlement parsed = settlement.apply(call);
+                    return settle(call, queues.queue(call, timeout), parsed);
                 });
     }
 
-    private CompletableFuture<Response> settle(Call call, Duration timeout, Settlement settlement) {
+    private static CompletableFuture<Response> settle(
+            Call call, RaftQueue<EncodedMessage> queue, Settlement settlement) {
         String receipt = call.uri().path().get(3);
-        return queues.queue(call, timeout)
-                .settleAsync(List.of(receipt), settlement)
-                .thenApply(stale -> {
-                    if (!stale.isEmpty()) {
-                        throw Problem.STALE.reject(
-                                "nothing was done: the message was delivered again, became a dead letter or was "
-                                        + "removed in the meantime, or it belongs to another queue");
-                    }
-                    return Response.empty(204);
-                });
+        return queue.settleAsync(List.of(receipt), settlement).thenApply(stale -> {
+            if (!stale.isEmpty()) {
+                throw Problem.STALE.reject(
+                        "nothing was done: the message was delivered again, became a dead letter or was "
+                                + "removed in the meantime, or it belongs to another queue");
+            }
+            return Response.empty(204);
+        });
     }
 
     private static Settlement nack(Call call) {
@@ -277,7 +297,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 "state is " + Uri.abbreviate(raw) + ": it must be ready, leased, delayed or dead");
     }
 
-    private static String name(Enum<?> constant) {
+    static String name(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
@@ -306,7 +326,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                         message.diedAt() == null ? null : message.diedAt().toString());
     }
 
-    private static String field(String name, @Nullable String value) {
+    static String field(String name, @Nullable String value) {
         return value == null ? "" : ",\"" + name + "\":" + Json.quote(value);
     }
 }

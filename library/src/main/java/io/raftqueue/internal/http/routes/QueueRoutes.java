@@ -71,6 +71,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         new OperatorRoutes(node, this).addTo(routes);
         new RedriveRoutes(node, this).addTo(routes);
         new TenantRoutes(node, this).addTo(routes);
+        new OutcomeRoutes(node, this).addTo(routes);
     }
 
     static String name(Call call) {

@@ -43,7 +43,7 @@ final class Receiver<B> {
     }
 
     /** Short, so that the server shuts down quickly even without a leader. */
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     private final ResponseMemory memory;
     private final int max;

@@ -173,9 +173,48 @@ public final class SendJson {
     /** Reads messages that name their queues: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
     static List<Outgoing> sends(byte[] body) {
         try {
-            return messages(body, "sends");
+            return sends(MessageJson.members(body));
         } catch (IOException e) {
             throw rejection("sends", e);
+        }
+    }
+
+    /**
+     * The body of an ack.
+     *
+     * @param sends null if the body has no such field
+     */
+    record Ack(@Nullable EncodedMessage result, @Nullable List<Outgoing> sends) {}
+
+    /** Reads sends, a result in the form of a payload, or both. A result that is null counts as none. */
+    static Ack ack(byte[] body) {
+        try {
+            Map<String, byte[]> members = MessageJson.members(body);
+            if (!members.containsKey("result") && !members.containsKey("resultBase64")) {
+                return new Ack(null, sends(members));
+            }
+            members.values().removeIf(SendJson::isNull);
+            EncodedMessage result = removeResult(members);
+            return new Ack(result, members.isEmpty() ? null : sends(members));
+        } catch (IOException e) {
+            throw rejection("sends", e);
+        }
+    }
+
+    private static @Nullable EncodedMessage removeResult(Map<String, byte[]> members) {
+        try {
+            boolean present = members.containsKey("result") || members.containsKey("resultBase64");
+            EncodedMessage result = present ? message(members, "result") : null;
+            members.remove("contentType");
+            for (String field : members.keySet()) {
+                if (!field.equals("sends")) {
+                    throw new IOException(Uri.abbreviate(field) + " is not a field of an ack");
+                }
+            }
+            return result;
+        } catch (IOException e) {
+            throw Problem.MALFORMED.reject(
+                    "nothing was acknowledged: the body is not a result, {\"result\":…}: " + Json.errorMessage(e));
         }
     }
 
@@ -225,12 +264,11 @@ public final class SendJson {
                 "the body does not say what to send, {\"" + name + "\":[{\"payload\":…}]}: " + Json.errorMessage(e));
     }
 
-    private static List<Outgoing> messages(byte[] body, String name) throws IOException {
-        Map<String, byte[]> members = MessageJson.members(body);
-        byte[] list = members.remove(name);
+    private static List<Outgoing> sends(Map<String, byte[]> members) throws IOException {
+        byte[] list = members.remove("sends");
         List<byte[]> elements = list == null ? null : MessageJson.elements(list);
         if (elements == null || !members.isEmpty()) {
-            throw new IOException("it must be an object with an array \"" + name + "\" and nothing else");
+            throw new IOException("it must be an object with an array \"sends\" and nothing else");
         }
         var outgoing = new ArrayList<Outgoing>();
         for (byte[] element : elements) {
@@ -266,7 +304,7 @@ public final class SendJson {
 
     private static Outgoing parseOutgoing(Map<String, byte[]> members, boolean toQueue) throws IOException {
         members.entrySet().removeIf(member -> isOptional(member.getKey()) && isNull(member.getValue()));
-        EncodedMessage message = message(members);
+        EncodedMessage message = message(members, "payload");
         String queue = toQueue ? text("queue", members.remove("queue")) : null;
         if (toQueue && queue == null) {
             throw new IOException("it has no queue");
@@ -303,10 +341,13 @@ public final class SendJson {
     /**
      * Parses a message in the form that responses use: {@code payload} is JSON, or text for other content types;
      * {@code payloadBase64} holds arbitrary bytes.
+     *
+     * @param field {@code payload}, or the name that takes its place
      */
-    private static EncodedMessage message(Map<String, byte[]> members) throws IOException {
-        byte[] payload = members.remove("payload");
-        String base64 = text("payloadBase64", members.remove("payloadBase64"));
+    private static EncodedMessage message(Map<String, byte[]> members, String field) throws IOException {
+        byte[] payload = members.remove(field);
+        String base64Field = field + "Base64";
+        String base64 = text(base64Field, members.remove(base64Field));
         String declaredType = text("contentType", members.remove("contentType"));
         if (declaredType != null) {
             checkContentType(declaredType);
@@ -316,7 +357,7 @@ public final class SendJson {
                 return message(
                         Base64.getDecoder().decode(base64), declaredType == null ? MessageJson.OCTETS : declaredType);
             } catch (IllegalArgumentException e) {
-                throw new IOException("payloadBase64 is not Base64", e);
+                throw new IOException(base64Field + " is not Base64", e);
             }
         }
         if (payload == null) {
@@ -325,7 +366,7 @@ public final class SendJson {
         if (declaredType == null || MessageJson.isJson(declaredType)) {
             return message(payload, declaredType == null ? Response.JSON : declaredType);
         }
-        String text = MessageJson.text("payload of " + declaredType, payload);
+        String text = MessageJson.text(field + " of " + declaredType, payload);
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
             byte[] encoded = new byte[bytes.remaining()];
@@ -333,7 +374,7 @@ public final class SendJson {
             return message(encoded, declaredType);
         } catch (CharacterCodingException e) {
             throw new IOException(
-                    "payload has an unpaired surrogate, so it is not valid text: send it as payloadBase64", e);
+                    field + " has an unpaired surrogate, so it is not valid text: send it as " + base64Field, e);
         }
     }
 

@@ -1,26 +1,27 @@
 package io.raftqueue.internal.spi;
 
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.command.TopicStats;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** The definition of a metric that every topic has, or every subscription. */
-public record TopicMetric<S>(String name, String description, ToDoubleFunction<S> value) {
+/** The definition of a metric that only some queues have: topics, their subscriptions, or those that keep outcomes. */
+public record OptionalMetric<S>(String name, String description, ToDoubleFunction<S> value) {
     /** These have the label {@code topic}. */
-    public static final List<TopicMetric<TopicStats>> OF_TOPIC = List.of(
-            new TopicMetric<>(
+    public static final List<OptionalMetric<TopicStats>> OF_TOPIC = List.of(
+            new OptionalMetric<>(
                     "raftqueue_topic_published_total",
                     "Messages that the topic accepted: its rate is the publish throughput",
                     TopicStats::published),
-            new TopicMetric<>(
+            new OptionalMetric<>(
                     "raftqueue_topic_unmatched_total",
                     "Published messages that matched no subscriber's filter: nobody gets them",
                     TopicStats::unmatched));
 
     /** These have the labels {@code topic} and {@code subscriber}. */
-    public static final List<TopicMetric<SubscriberReport>> OF_SUBSCRIPTION = List.of(
+    public static final List<OptionalMetric<SubscriberReport>> OF_SUBSCRIPTION = List.of(
             counter(
                     "forwarded",
                     "Messages that the subscriber got: its queue has the backlog",
@@ -33,14 +34,29 @@ public record TopicMetric<S>(String name, String description, ToDoubleFunction<S
                     "refused",
                     "Messages that the subscriber's settings refused: their sends failed, and no subscriber got them",
                     SubscriberStats::refused),
-            new TopicMetric<>(
+            new OptionalMetric<>(
                     "raftqueue_subscription_blocking",
                     "1 if the subscriber refuses sends to the topic: it is full, or has used up its share of the heap",
                     report -> report.blocks() ? 1 : 0));
 
-    private static TopicMetric<SubscriberReport> counter(
+    /** These have the label {@code queue}. */
+    public static final List<OptionalMetric<OutcomeStats>> OF_OUTCOMES = List.of(
+            new OptionalMetric<>(
+                    "raftqueue_outcomes_kept",
+                    "Finished messages whose outcomes the queue remembers: keepOutcomes says for how long",
+                    OutcomeStats::kept),
+            new OptionalMetric<>(
+                    "raftqueue_outcomes_bytes",
+                    "Approximate bytes of the kept results and errors: every node stores them on its disk",
+                    OutcomeStats::bytes),
+            new OptionalMetric<>(
+                    "raftqueue_outcomes_forgotten_total",
+                    "Outcomes forgotten early, which read as unknown: shorten keepOutcomes, or give all nodes more heap or disk space",
+                    OutcomeStats::forgotten));
+
+    private static OptionalMetric<SubscriberReport> counter(
             String name, String description, ToDoubleFunction<SubscriberStats> value) {
-        return new TopicMetric<>(
+        return new OptionalMetric<>(
                 "raftqueue_subscription_" + name + "_total",
                 description,
                 report -> value.applyAsDouble(report.stats()));

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.command.TopicStats;
 import java.util.ArrayList;
@@ -8,22 +9,34 @@ import java.util.List;
 import java.util.function.DoubleSupplier;
 
 /**
- * One {@link TopicMetric} of one topic or subscription, for a metrics registry.
+ * One {@link OptionalMetric} of one queue or subscription, for a metrics registry.
  *
  * @param labels names and values in turn
- * @param value reads local state, and returns NaN while there is no such topic or subscription
+ * @param value reads local state, and returns NaN while the queue does not have this series
  */
-public record TopicSeries(TopicMetric<?> metric, List<String> labels, DoubleSupplier value) {
-    /** Returns the series that a queue has now; none unless it is a topic. */
-    public static List<TopicSeries> of(RaftNode node, String topic) {
+public record OptionalSeries(OptionalMetric<?> metric, List<String> labels, DoubleSupplier value) {
+    /** Returns the series that a queue has now. */
+    public static List<OptionalSeries> of(RaftNode node, String queue) {
         NodeInternals internals = NodeInternals.of(node);
+        List<OptionalSeries> all = new ArrayList<>(ofTopic(internals, queue));
+        if (internals.outcomeStats(queue) != null) {
+            OptionalMetric.OF_OUTCOMES.forEach(metric ->
+                    all.add(new OptionalSeries(metric, List.of("queue", queue), () -> {
+                        OutcomeStats now = internals.outcomeStats(queue);
+                        return now == null ? Double.NaN : metric.value().applyAsDouble(now);
+                    })));
+        }
+        return all;
+    }
+
+    private static List<OptionalSeries> ofTopic(NodeInternals internals, String topic) {
         List<SubscriberStats> subscribers = internals.topic(topic).subscribers();
         if (subscribers.isEmpty()) {
             return List.of();
         }
-        List<TopicSeries> all = new ArrayList<>();
-        for (TopicMetric<TopicStats> metric : TopicMetric.OF_TOPIC) {
-            all.add(new TopicSeries(metric, List.of("topic", topic), () -> {
+        List<OptionalSeries> all = new ArrayList<>();
+        for (OptionalMetric<TopicStats> metric : OptionalMetric.OF_TOPIC) {
+            all.add(new OptionalSeries(metric, List.of("topic", topic), () -> {
                 TopicStats now = internals.topic(topic);
                 return now.subscribers().isEmpty() ? Double.NaN : metric.value().applyAsDouble(now);
             }));
@@ -31,7 +44,7 @@ public record TopicSeries(TopicMetric<?> metric, List<String> labels, DoubleSupp
         for (SubscriberStats subscriber : subscribers) {
             String queue = subscriber.queue();
             List<String> labels = List.of("topic", topic, "subscriber", queue);
-            TopicMetric.OF_SUBSCRIPTION.forEach(metric -> all.add(new TopicSeries(
+            OptionalMetric.OF_SUBSCRIPTION.forEach(metric -> all.add(new OptionalSeries(
                     metric,
                     labels,
                     () -> internals.subscribers(topic).stream()

@@ -1,0 +1,221 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Metric;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
+import io.raftqueue.TestNodes;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.AccessFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Outcomes over HTTP and in the metrics, on a real node. In JSON, an apostrophe stands for a quotation mark. */
+@Timeout(120)
+class OutcomeRoutesTest {
+    private static final Duration WAIT = Duration.ofMinutes(1);
+    private static final String UNPROCESSED = "Raftqueue-Outcome: taken";
+
+    private static RaftNode node;
+    private static HttpAdapter http;
+
+    private final String name = "q" + UUID.randomUUID();
+    private final String path = "/queues/" + name;
+    private final RaftQueue<String> jobs = node.queue(name, PayloadCodec.string());
+    private long id;
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = TestNodes.temporary();
+        node.awaitReady(WAIT);
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+    }
+
+    @AfterAll
+    static void stop() {
+        http.close();
+        node.close();
+    }
+
+    @BeforeEach
+    void sendJob() {
+        jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
+        id = jobs.send("job", SendOptions.none().key("a/b c"));
+    }
+
+    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
+        return RawHttp.once(
+                http.address(),
+                line + " HTTP/1.1",
+                List.of(headers),
+                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String text(RawHttp.RawResponse response) {
+        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        return response.text().strip().replace('"', '\'');
+    }
+
+    private String outcome(String query) throws IOException {
+        return text(request("GET " + path + "/messages/" + id + "/outcome" + query, ""));
+    }
+
+    private String state(String state, String moreFields) {
+        return "{'state':'" + state + "','id':'" + id + "'" + moreFields + "}";
+    }
+
+    private String leaseForAck() {
+        return "POST " + path + "/deliveries/" + jobs.leaseAsync(WAIT).join().receipt() + "/ack";
+    }
+
+    private RawHttp startWaiting(HttpAdapter server, String headers) throws IOException {
+        var waiting = new RawHttp(server.address());
+        waiting.write("GET " + path + "/messages/" + id + "/outcome?wait=10m HTTP/1.1\r\nHost: localhost\r\n" + headers
+                + "\r\n");
+        await().until(() -> server.inFlightCount() == 1);
+        return waiting;
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            {'result': {'n': 1.0}}                      | 204 | ,'contentType':'application/json','result':{'n':1.0}
+            {'result':'é','contentType':'text/plain'}   | 204 | ,'contentType':'text/plain','result':'é'
+            {'resultBase64':'/wA=','result':null}       | 204 | ,'contentType':'application/octet-stream','resultBase64':'/wA='
+            {'result':false,'sends':null}               | 204 | ,'contentType':'application/json','result':false
+            {'result':0,'sends':[]}                     | 200 | ,'contentType':'application/json','result':0
+            {'result':null,'contentType':'text/plain'}  | 204 | ``
+            {'sends':[]}                                | 200 | ``
+            {}                                          | 204 | ``
+            null                                        | 204 | ``
+            """)
+    void anAckStoresItsResult(String body, int status, String fields) throws IOException {
+        assertThat(request(leaseForAck(), body).status()).isEqualTo(status);
+
+        assertThat(outcome(""))
+                .isEqualTo(state("done", fields))
+                .isEqualTo(text(request("GET " + path + "/messages:outcome?key=a%2Fb%20c", "")));
+    }
+
+    @Test
+    void aRefusedResultLeavesTheLeaseAndARetryChangesNothing() throws IOException {
+        String ack = leaseForAck();
+        String sends = "'sends':[{'queue':'" + name + "-next','payload':1}]}";
+        assertThat(request(ack, "{'result':'" + "x".repeat(1 << 20) + "'," + sends)
+                        .status())
+                .isEqualTo(413);
+        assertThat(request(ack, "{'resultBase64':'!'}").text()).contains("resultBase64 is not Base64");
+        assertThat(request(ack, "{'result':1,'error':2}").text()).contains("is not a field of an ack");
+        assertThat(request(ack, "{'result':1}", UNPROCESSED).status()).isEqualTo(400);
+        assertThat(outcome("?wait=1ms")).isEqualTo(state("leased", ""));
+
+        assertThat(text(request(ack, "{'result':1," + sends))).isEqualTo(text(request(ack, "{'result':2," + sends)));
+        assertThat(outcome("?payload=exact")).endsWith("'resultBase64':'MQ=='}");
+        assertThat(node.queue(name + "-next", PayloadCodec.string()).size()).isEqualTo(1);
+    }
+
+    @Test
+    void anUnprocessedMessageIsTakenAndNamesItsCopy() throws IOException {
+        String sends = "{'sends':[{'queue':'" + name + "-next','payload':1}]}";
+        String ids =
+                text(request(leaseForAck(), sends, UNPROCESSED, "Raftqueue-Session: " + name, "Raftqueue-Request: 1"));
+
+        assertThat(outcome(""))
+                .isEqualTo(
+                        state("taken", ",'movedTo':'" + name + "-next','movedId':'" + ids.replaceAll("\\D", "") + "'"));
+    }
+
+    @Test
+    void aQueueThatCannotTellSaysWhy() throws IOException {
+        assertThat(text(request("GET " + path + "/messages:outcome?key=other", "")))
+                .isEqualTo("{'state':'unknown'}");
+        assertThat(request("GET " + path + "/messages:outcome", "").text()).contains("key is missing");
+        assertThat(request("GET " + path + "/messages:outcome?key=", "").status())
+                .isEqualTo(400);
+        assertThat(request("GET " + path + "-no/messages/1/outcome?wait=10m", "")
+                        .status())
+                .isEqualTo(404);
+        jobs.changeSettings(Map.of("keepOutcomes", "0"));
+        assertThat(request("GET " + path + "/messages/1/outcome", "").text())
+                .contains("\"status\":400", "keepOutcomes");
+        jobs.addSubscription(Subscription.of(name + "-next"));
+        assertThat(request("GET " + path + "/messages/" + jobs.send("b") + "/outcome", "")
+                        .text())
+                .contains("is a topic");
+    }
+
+    @Test
+    void aWaitEndsWithTheOutcomeOrWithItsConnection() throws IOException {
+        startWaiting(http, "").close();
+        await().until(() -> http.inFlightCount() == 0);
+
+        try (RawHttp waiting = startWaiting(http, "")) {
+            jobs.leaseAsync(WAIT).join().reject("no customer");
+            assertThat(text(waiting.read())).isEqualTo(state("dead", ",'error':'no customer'"));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aWaitEndsWhenItsTokenIsRevokedOrItsServerStops(@TempDir Path directory) throws IOException {
+        Path file = Files.createFile(directory.resolve("access.txt"));
+        String kept = AccessFile.addToken(file, "kept", List.of("browse"));
+        String withoutRevoked = Files.readString(file);
+        String revoked = AccessFile.addToken(file, "revoked", List.of("browse"));
+        HttpAdapter guarded =
+                HttpAdapter.builder(node).address("localhost:0").access(file).start();
+        try (RawHttp waiting = startWaiting(guarded, "Authorization: Bearer " + revoked + "\r\n")) {
+            Files.writeString(file, withoutRevoked);
+            assertThat(waiting.read().status()).isEqualTo(401);
+            await().until(() -> guarded.inFlightCount() == 0);
+            try (RawHttp other = startWaiting(guarded, "Authorization: Bearer " + kept + "\r\n")) {
+                // The request is counted before it is admitted, and a later read shows that its own first one is over.
+                await().during(Duration.ofMillis(200))
+                        .until(() -> jobs.outcome(id).isPending());
+                guarded.close();
+                assertThat(text(other.read())).isEqualTo(state("ready", ""));
+            }
+        } finally {
+            guarded.close();
+        }
+    }
+
+    @Test
+    void onlyAQueueWithTheSettingHasTheMetrics() throws IOException {
+        List<Metric> registry = new CopyOnWriteArrayList<>();
+        Runnable stop = Metric.follow(node, metric -> registry.add(metric) ? metric : null, registry::remove);
+        try {
+            request(leaseForAck(), "");
+            String kept = "raftqueue_outcomes_kept[queue, " + name + "]";
+            assertThat(request("GET /metrics", "").text())
+                    .contains("raftqueue_outcomes_kept{queue=\"" + name + "\"} 1\n");
+            assertThat(registry).map(Metric::toString).contains(kept + " 1.0");
+
+            jobs.changeSettings(Map.of("keepOutcomes", "0"));
+            assertThat(request("GET /metrics", "").text()).doesNotContain("raftqueue_outcomes_kept{queue=\"" + name);
+            await().until(() ->
+                    registry.stream().noneMatch(metric -> metric.toString().startsWith(kept)));
+        } finally {
+            stop.run();
+        }
+    }
+}
