@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
             "       queue log verify|dump DIR",
             "       queue recover|export DIR",
             "       queue import [--to=QUEUE] < lines.json",
-            "       queue send|receive|peek|tail|search|work QUEUE ...",
+            "       queue send|receive|peek|tail|search|work|outcome QUEUE ...",
             "       queue list|set|dead|errors|requeue|move|purge|delete ...",
             "       queue edit|release|remove QUEUE ID, queue consumers|tenants QUEUE",
             "       queue subscribe|unsubscribe TOPIC QUEUE, queue subscriptions TOPIC",

@@ -12,6 +12,7 @@ import io.raftqueue.server.client.admin.SubscriptionCommands;
 import io.raftqueue.server.client.admin.TenantsCommand;
 import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
+import io.raftqueue.server.client.messages.OutcomeCommand;
 import io.raftqueue.server.client.messages.PeekCommand;
 import io.raftqueue.server.client.messages.ReceiveCommand;
 import io.raftqueue.server.client.messages.RedriveCommand;
@@ -57,6 +58,7 @@ final class SingleCommandLine implements ServerOptions.Program {
             SearchCommand.Find.class,
             MessageCommands.Cancel.class,
             WorkCommand.class,
+            OutcomeCommand.class,
             QueueCommands.ListQueues.class,
             QueueCommands.SetSettings.class,
             PeekCommand.Dead.class,

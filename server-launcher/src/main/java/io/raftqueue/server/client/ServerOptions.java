@@ -71,6 +71,11 @@ public final class ServerOptions {
         return program instanceof Program known ? known.environment() : System.getenv();
     }
 
+    /** Whether JSON was asked for, and is not just the default of a pipe. */
+    public boolean asksForJson() {
+        return Boolean.TRUE.equals(json);
+    }
+
     /** Returns the output for the command's results. */
     public Output output() {
         return Output.of(Objects.requireNonNull(command).commandLine(), json);

@@ -122,7 +122,7 @@ public abstract class ProxiedNodeFixture {
     /** Matches the Java client's requests that have a command of one of these types. */
     static Predicate<String> applying(Class<?>... types) {
         return request -> commands(request).stream()
-                .anyMatch(command -> Arrays.stream(types).anyMatch(type -> type.isInstance(command)));
+                .anyMatch(command -> Arrays.stream(types).anyMatch(type -> type.isInstance(command.unwrap())));
     }
 
     static Predicate<String> sending() {

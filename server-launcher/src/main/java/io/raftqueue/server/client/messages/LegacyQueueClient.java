@@ -5,6 +5,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
@@ -195,14 +196,43 @@ final class LegacyQueueClient implements QueueClient {
         };
     }
 
-    /** Returns false if the delivery was stale. */
+    /** Settles a delivery that was not processed. Returns false if it was stale. */
     private static boolean settle(ClusterClient via, String queue, Leased leased, String action, String body)
             throws InterruptedException {
-        ClusterClient.Request request = via.post(
-                        ClusterClient.queue(queue) + "/deliveries/" + leased.receipt() + "/" + action)
-                .body(body)
+        ClusterClient.Request request = settlement(via, queue, leased, action).body(body);
+        return settled(action.equals("ack") ? request.header("Raftqueue-Outcome", "taken") : request);
+    }
+
+    /** Settles the delivery of a job. */
+    private static void settle(ClusterClient via, String queue, Leased leased, Verdict verdict)
+            throws InterruptedException {
+        Settlement settlement = verdict.settlement();
+        EncodedMessage result = verdict.result();
+        if (result != null) {
+            ClusterClient.Request ack = settlement(via, queue, leased, "ack")
+                    .body("{\"contentType\":" + Json.quote(result.contentType()) + ",\"resultBase64\":\""
+                            + Base64.getEncoder().encodeToString(result.payload()) + "\"}");
+            NodeClient.Response response = ack.execute();
+            if (response.status() == 413) {
+                settlement = Verdict.resultTooLarge(CommandFailure.oneLine(ack.toFailure(response)));
+            } else if (response.status() != 400) { // otherwise the node keeps no outcomes, and gets a plain ack
+                boolean unused = settled(ack, response);
+                return;
+            }
+        }
+        boolean unused = settled(settlement(via, queue, leased, action(settlement)));
+    }
+
+    private static ClusterClient.Request settlement(ClusterClient via, String queue, Leased leased, String action) {
+        return via.post(ClusterClient.queue(queue) + "/deliveries/" + leased.receipt() + "/" + action)
                 .idempotent();
-        NodeClient.Response response = request.execute();
+    }
+
+    private static boolean settled(ClusterClient.Request request) throws InterruptedException {
+        return settled(request, request.execute());
+    }
+
+    private static boolean settled(ClusterClient.Request request, NodeClient.Response response) {
         if (!response.isSuccess() && response.status() != 409) {
             throw request.toFailure(response);
         }
@@ -363,8 +393,7 @@ final class LegacyQueueClient implements QueueClient {
             busy.add(Thread.currentThread());
             jobs.incrementAndGet();
             try (var keeper = LeaseKeeper.start(LegacyQueueClient.this, queue, next, lease)) {
-                String action = action(job.run(next.get(0)));
-                boolean unused = settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), action, "");
+                settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), job.run(next.get(0)));
             } finally {
                 jobs.decrementAndGet();
             }

@@ -29,6 +29,7 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
+import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.server.client.ClientCredentials;
@@ -70,6 +71,10 @@ final class LibraryQueueClient implements QueueClient {
 
     private RaftQueue<EncodedMessage> handle(String queue) {
         return handles.computeIfAbsent(queue, name -> client.queue(name, PayloadCodec.raw()));
+    }
+
+    private static RaftQueue<EncodedMessage> unprocessed(RaftQueue<EncodedMessage> handle) {
+        return RequestViews.of(handle.node()).withUnprocessedAcks(handle);
     }
 
     private interface Call<T> {
@@ -196,7 +201,9 @@ final class LibraryQueueClient implements QueueClient {
     public void settle(String queue, List<Leased> batch, Settlement settlement) throws InterruptedException {
         List<String> receipts = batch.stream().map(Leased::receipt).toList();
         var unused = call(queue, handle -> {
-            var timed = settlement.kind() == Settlement.Kind.ACK ? handle : handle.withTimeout(BEST_EFFORT_TIMEOUT);
+            var timed = settlement.kind() == Settlement.Kind.ACK
+                    ? unprocessed(handle)
+                    : handle.withTimeout(BEST_EFFORT_TIMEOUT);
             return Calls.awaitInterruptibly(timed.settleAsync(receipts, settlement));
         });
     }
@@ -219,7 +226,7 @@ final class LibraryQueueClient implements QueueClient {
             boolean keepsName = keepingNames.contains(leased.message().id());
             moves.add(Calls.start(() -> {
                         Outgoing copy = Outgoing.copyOf(leased, keepsName);
-                        return handle(from)
+                        return unprocessed(handle(from))
                                 .ackAsync(
                                         leased.receipt(),
                                         sends -> sends.send(handle(to), copy.message(), copy.options()));
@@ -344,6 +351,23 @@ final class LibraryQueueClient implements QueueClient {
         RaftQueue<EncodedMessage> view = control.withWorkerLease(handle, lease);
         Handler<EncodedMessage> handler = delivery -> settle(delivery, job.run(Leased.of(delivery)));
         return untilIdle ? control.subscribeUntilIdle(view, named, handler) : view.subscribe(named, handler);
+    }
+
+    private static void settle(Delivery<EncodedMessage> delivery, Verdict verdict) {
+        EncodedMessage result = verdict.result();
+        if (result == null) {
+            settle(delivery, verdict.settlement());
+            return;
+        }
+        try {
+            delivery.setResult(result, PayloadCodec.raw());
+            delivery.ack(
+                    none -> {}); // only the server knows its limit, and this form leaves a refused delivery unsettled
+        } catch (MessageTooLargeException e) {
+            settle(delivery, Verdict.resultTooLarge(CommandFailure.oneLine(e)));
+        } catch (RaftQueueException e) {
+            // The worker repeats the ack with its result, and logs it if it fails permanently.
+        }
     }
 
     private static void settle(Delivery<EncodedMessage> delivery, Settlement outcome) {

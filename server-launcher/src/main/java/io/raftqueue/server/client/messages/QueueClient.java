@@ -3,6 +3,7 @@ package io.raftqueue.server.client.messages;
 import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -24,7 +25,23 @@ public interface QueueClient extends AutoCloseable {
 
     /** Processes a worker's message, and returns how to settle it. */
     interface Job {
-        Settlement run(Leased leased) throws InterruptedException;
+        Verdict run(Leased leased) throws InterruptedException;
+    }
+
+    /**
+     * How a job has ended.
+     *
+     * @param result what its ack stores, or null
+     */
+    record Verdict(Settlement settlement, @Nullable EncodedMessage result) {
+        public Verdict(Settlement settlement) {
+            this(settlement, null);
+        }
+
+        /** Dead-letters the message, because a retry would repeat the command's effects and fail again. */
+        public static Settlement resultTooLarge(String reason) {
+            return Settlement.reject("the command succeeded, but its output is too large for a result: " + reason);
+        }
     }
 
     /**
@@ -58,11 +75,11 @@ public interface QueueClient extends AutoCloseable {
      */
     List<Leased> lease(String queue, int max, Duration wait, Duration lease) throws InterruptedException;
 
-    /** Settles deliveries, skipping the stale ones. */
+    /** Settles deliveries, skipping the stale ones. An ack says that they were taken, not processed. */
     void settle(String queue, List<Leased> batch, Settlement settlement) throws InterruptedException;
 
     /**
-     * Moves the first messages of the batch, at least one, each atomically.
+     * Moves the first messages of the batch, at least one, each atomically. Their outcome is that they were taken.
      *
      * @return one future for each of them: false if its delivery was stale
      */

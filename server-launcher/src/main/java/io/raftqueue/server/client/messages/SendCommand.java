@@ -45,9 +45,14 @@ import picocli.CommandLine.Spec;
         name = "send",
         sortOptions = false,
         customSynopsis = {"queue send QUEUE MESSAGE [OPTIONS]", "       queue send QUEUE [OPTIONS] < lines.txt"},
-        description = "Send a message, or each line of stdin as a message. Valid JSON is sent as JSON, anything"
-                + " else as text. Each message is stored once, even during a failover.",
-        footer = {"", "Exit codes: 0 if everything was stored; 1 if not; 2 on a usage error."})
+        description =
+                "Send a message, or each line of stdin as a message. Valid JSON is sent as JSON, anything"
+                        + " else as text. Each message is stored once, even during a failover. With --wait, the command prints the result of the message instead of its id.",
+        footer = {
+            "",
+            "Exit codes: 0 if everything was stored; 1 if not; 2 on a usage error.",
+            "With --wait: 0 if the message is done; " + Outcomes.EXIT_CODES
+        })
 public final class SendCommand implements Callable<Integer> {
     /** The largest {@code maxMessageBytes} that a node can have. */
     private static final int MAX_MESSAGE_BYTES = 16 << 20;
@@ -124,6 +129,9 @@ public final class SendCommand implements Callable<Integer> {
     private long skip;
 
     @Mixin
+    private final WaitOption wait = new WaitOption();
+
+    @Mixin
     private final EncodingOption encoding = new EncodingOption();
 
     @Mixin
@@ -166,14 +174,55 @@ public final class SendCommand implements Callable<Integer> {
             throw CommandFailure.usage(
                     "--name applies to one message, and each line of stdin would replace the one before: pass the message as an argument, or use --whole");
         }
+        if (wait.isSet() && message == null && !whole) {
+            throw CommandFailure.usage(
+                    "--wait applies to one message: pass it as an argument, or use --whole to read it from stdin");
+        }
         ClusterClient.checkQueue(queue);
-        try (var sender = new BatchSender(server.connect(), QueueClient.RETRY_TIMEOUT)) {
-            send(sender, options);
+        ClusterClient cluster = server.connect();
+        if (wait.isSet()) {
+            return sendAndWait(cluster, options, wait.duration());
+        }
+        try (var sender = new BatchSender(cluster, QueueClient.RETRY_TIMEOUT)) {
+            if (message == null && !whole) {
+                sendLines(sender, System.in, options);
+            } else {
+                long unused = sendOne(sender, body(), options);
+            }
         }
         return 0;
     }
 
-    private void send(BatchSender sender, SendOptions options) throws InterruptedException, IOException {
+    /** Sends nothing whose outcome could not be looked up. */
+    private int sendAndWait(ClusterClient cluster, SendOptions options, Duration maxWait)
+            throws InterruptedException, IOException {
+        byte[] body = body();
+        var outcomes = new Outcomes(cluster.retryingFor(QueueClient.RETRY_TIMEOUT), queue, server.asksForJson());
+        try {
+            outcomes.checkAvailable();
+        } catch (CommandFailure e) {
+            throw CommandFailure.runtime("nothing was sent: "
+                    + (e.exitCode() == CommandFailure.NOT_FOUND
+                            ? "there is no queue " + queue + ": create it with \"queue set " + queue
+                                    + " keepOutcomes=1h\""
+                            : CommandFailure.oneLine(e)));
+        }
+        long id;
+        try (var sender = new BatchSender(cluster, QueueClient.RETRY_TIMEOUT)) {
+            id = sendOne(sender, body, options);
+        }
+        try {
+            return outcomes.print(outcomes.byId(id, maxWait), server.output());
+        } catch (CommandFailure e) {
+            throw e.exitCode() == 0
+                    ? e
+                    : CommandFailure.runtime("message " + id + " was sent, but its outcome is missing: "
+                            + CommandFailure.oneLine(e) + "; \"queue outcome " + queue + " " + id + "\" looks it up");
+        }
+    }
+
+    /** Returns the body of a single message. */
+    private byte[] body() throws IOException {
         if (message != null && !whole) {
             byte[] body = message.getBytes(StandardCharsets.UTF_8);
             if (message.indexOf('\uFFFD') >= 0) {
@@ -185,15 +234,12 @@ public final class SendCommand implements Callable<Integer> {
                 warn("warning: the message is the name " + message
                         + ": to send the lines of that file, use \"queue send " + queue + " < " + message + "\"");
             }
-            sendOne(sender, body, options);
+            return body;
         } else if (message != null) {
             throw CommandFailure.usage(
                     "--whole reads the message from stdin: remove either " + message + " or --whole");
-        } else if (whole) {
-            sendOne(sender, readWhole(), options);
-        } else {
-            sendLines(sender, System.in, options);
         }
+        return readWhole();
     }
 
     private byte[] readWhole() throws IOException {
@@ -209,7 +255,8 @@ public final class SendCommand implements Callable<Integer> {
         return body;
     }
 
-    private void sendOne(BatchSender sender, byte[] body, SendOptions options) throws InterruptedException {
+    /** Returns the id of the message, or of the earlier one that stands for it. */
+    private long sendOne(BatchSender sender, byte[] body, SendOptions options) throws InterruptedException {
         SendResult result;
         try {
             result = sender.send(queue, List.of(outgoing(body, options, key)), QueueClient.RETRY_TIMEOUT)
@@ -224,7 +271,9 @@ public final class SendCommand implements Callable<Integer> {
         }
         Output out = server.output();
         String json = name == null ? "{\"id\":\"" + result.id() + "\"}" : SendResultJson.of(result);
-        out.printResult(out.isJson() ? json : Long.toString(result.id()));
+        if (!wait.isSet()) {
+            out.printResult(out.isJson() ? json : Long.toString(result.id()));
+        }
         switch (result.status()) {
             case STORED -> {}
             case REPLACED -> warn("it replaced message " + result.replacedId());
@@ -234,6 +283,7 @@ public final class SendCommand implements Callable<Integer> {
         if (result.leasedId() != 0) {
             warn("message " + result.leasedId() + " has the same name, but is leased and was left alone");
         }
+        return result.id();
     }
 
     /** Adds priority, name, tenant and time. */

@@ -104,13 +104,31 @@ public final class Output {
             line(text);
             return;
         }
+        writeRaw(body);
+        line("");
+    }
+
+    /** Prints bytes unchanged. Only a terminal gets a final newline that they lack. */
+    public void exactly(byte[] body) {
+        String text = new String(body, StandardCharsets.UTF_8);
+        if (text.indexOf('\uFFFD') < 0) {
+            out.print(text);
+        } else {
+            writeRaw(body);
+        }
+        if (!text.endsWith("\n") && isTerminal(1)) {
+            out.println();
+        }
+        flush();
+    }
+
+    private void writeRaw(byte[] body) {
         flush();
         try {
             new FileOutputStream(FileDescriptor.out).write(body);
         } catch (IOException e) {
             throw writeFailure();
         }
-        line("");
     }
 
     /** Prints a line for the user to stderr, where it does not disturb a program that reads the output. */

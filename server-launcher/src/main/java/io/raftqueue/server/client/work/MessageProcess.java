@@ -2,8 +2,10 @@ package io.raftqueue.server.client.work;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.server.client.messages.Leased;
+import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,12 +26,20 @@ final class MessageProcess {
 
     private static final long DRAIN_MILLIS = 500;
 
+    /** The largest {@code maxMessageBytes} that a node can have. */
+    private static final int MAX_RESULT_BYTES = 16 << 20;
+
     private final EncodedMessage message;
     private final Process process;
     private final Thread stderrCopier;
     private final Thread stdoutCopier;
 
     private final CapturedOutput capturedStderr = new CapturedOutput();
+
+    private final boolean storesResult;
+
+    /** If it stores a result: its whole stdout, or one byte more than a result may have. Null until stdout has ended. */
+    private volatile byte @Nullable [] output;
 
     /** Why this program terminated the process; empty if it did not. */
     private volatile String terminationReason = "";
@@ -39,22 +50,25 @@ final class MessageProcess {
     private volatile boolean stdoutClosed;
     private volatile String execFailure = "";
 
-    private MessageProcess(EncodedMessage message, Process process) {
+    private MessageProcess(EncodedMessage message, Process process, boolean storesResult) {
+        this.storesResult = storesResult;
         this.message = message;
         this.process = process;
         this.stderrCopier = new Thread(this::copyStderr, "stderr of " + message.id());
         stderrCopier.setDaemon(true);
         stderrCopier.start();
-        this.stdoutCopier = new Thread(this::copyStdout, "stdout of " + message.id());
+        this.stdoutCopier =
+                new Thread(storesResult ? this::captureStdout : this::copyStdout, "stdout of " + message.id());
         stdoutCopier.setDaemon(true);
         stdoutCopier.start();
     }
 
-    static MessageProcess start(ChildProcesses children, List<String> command, String queue, Leased leased)
+    static MessageProcess start(
+            ChildProcesses children, List<String> command, String queue, Leased leased, boolean storesResult)
             throws IOException {
         EncodedMessage message = leased.message();
         var builder = new ProcessBuilder(children.inOwnSession(command));
-        if (!Output.isPiped()) {
+        if (!storesResult && !Output.isPiped()) {
             builder.redirectOutput(ProcessBuilder.Redirect.INHERIT);
         }
         Map<String, String> environment = builder.environment();
@@ -74,7 +88,7 @@ final class MessageProcess {
                         environment,
                         "MESSAGE_HEADER_" + name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "_"),
                         value));
-        return new MessageProcess(message, children.start(builder));
+        return new MessageProcess(message, children.start(builder), storesResult);
     }
 
     private static void put(Map<String, String> environment, String name, @Nullable String value) {
@@ -117,13 +131,13 @@ final class MessageProcess {
         int code = process.waitFor();
         do {
             stdoutCopier.join(4 * DRAIN_MILLIS); // its background processes may keep stdout and stderr open
-        } while (printing);
+        } while (printing || (storesResult && code == 0 && stdoutCopier.isAlive() && !isTerminated()));
         stderrCopier.join(DRAIN_MILLIS);
         if (stdoutClosed) {
             return Settlement.release();
         }
         if (code == 0) {
-            return Settlement.ack();
+            return storesResult ? settlementOfOutput() : Settlement.ack();
         }
         String printed = capturedStderr.text();
         if (code == REJECTED) {
@@ -133,6 +147,37 @@ final class MessageProcess {
         String error = printed.isEmpty() ? cause : ErrorText.shorten(cause + ": " + printed);
         execFailure = ChildProcesses.isExecFailure(code) ? error : "";
         return redeliverNow ? Settlement.nack(Duration.ZERO, error) : Settlement.nack(error);
+    }
+
+    private Settlement settlementOfOutput() {
+        byte[] bytes = output;
+        if (bytes == null) {
+            return Settlement.nack(
+                    "the command succeeded, but its stdout did not end: redirect that of its background processes");
+        }
+        return bytes.length > MAX_RESULT_BYTES
+                ? QueueClient.Verdict.resultTooLarge("it has more than 16 MiB; print a reference instead")
+                : Settlement.ack();
+    }
+
+    /** Returns the captured stdout, unchanged; null if there is none. Its content type is detected as for a send. */
+    @Nullable
+    EncodedMessage result() {
+        byte[] bytes = output;
+        return bytes == null || bytes.length == 0
+                ? null
+                : new EncodedMessage(0, bytes, MessageJson.contentType(null, bytes), Map.of(), Instant.EPOCH, null);
+    }
+
+    /** Reads beyond the limit too, so that the process can finish. */
+    private void captureStdout() {
+        try (InputStream stdout = process.getInputStream()) {
+            byte[] bytes = stdout.readNBytes(MAX_RESULT_BYTES + 1);
+            stdout.transferTo(OutputStream.nullOutputStream());
+            output = bytes;
+        } catch (IOException e) {
+            // The output stays incomplete, which fails the message.
+        }
     }
 
     /**

@@ -15,6 +15,7 @@ import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.messages.Leased;
 import io.raftqueue.server.client.messages.QueueClient;
+import io.raftqueue.server.client.messages.QueueClient.Verdict;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Signals;
@@ -109,6 +110,12 @@ public final class WorkCommand extends SingleQueueCommand {
             paramLabel = "NAME",
             description = "The name shown by \"queue consumers\". Default: process id and host, such as 4711@web-1.")
     private @Nullable String name;
+
+    @Option(
+            names = "--result",
+            description =
+                    "Store the command's stdout as the message's result, instead of printing it. The queue needs the setting keepOutcomes.")
+    private boolean storesResult;
 
     @Option(names = "--until-empty", description = "Exit when no message is ready.")
     private boolean untilEmpty;
@@ -291,24 +298,24 @@ public final class WorkCommand extends SingleQueueCommand {
         }
     }
 
-    private Settlement handle(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+    private Verdict handle(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
         handling.incrementAndGet();
         try {
-            return draining || isStopping() ? Settlement.release() : run(children, timeout, leased);
+            return draining || isStopping() ? new Verdict(Settlement.release()) : run(children, timeout, leased);
         } finally {
 
             handling.decrementAndGet();
         }
     }
 
-    private Settlement run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+    private Verdict run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
 
         MessageProcess process;
         try {
-            process = MessageProcess.start(children, command, queue, leased);
+            process = MessageProcess.start(children, command, queue, leased, storesResult);
         } catch (IOException e) {
             log(CommandFailure.oneLine(e));
-            return Settlement.nack(CommandFailure.oneLine(e));
+            return new Verdict(Settlement.nack(CommandFailure.oneLine(e)));
         }
         running.add(process);
         String timeoutReason = "timed out after " + TimeText.of(timeout);
@@ -334,7 +341,7 @@ public final class WorkCommand extends SingleQueueCommand {
         if (!everRan || process.isStdoutClosed()) { // otherwise all other messages would fail too
             stop.countDown();
         }
-        return outcome;
+        return new Verdict(outcome, outcome.kind() == Settlement.Kind.ACK ? process.result() : null);
     }
 
     /** Sends SIGTERM on the first call, and SIGKILL on later calls. */

@@ -1,0 +1,139 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.MessageOutcome;
+import io.raftqueue.Subscription;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Outcomes on the command line, also through a proxy that forwards only the plain routes. */
+@Tag("slow")
+class OutcomeCommandsTest extends ProxiedNodeFixture {
+    private void keepOutcomes(boolean plainRoutes) {
+        queue.changeSettings(Map.of("keepOutcomes", "1h"));
+        if (plainRoutes) {
+            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
+        }
+    }
+
+    private CommandRun exiting(int code, String... arguments) {
+        CommandRun run = run(arguments);
+        assertThat(run.code()).as(run.err()).isEqualTo(code);
+        return run;
+    }
+
+    @Test
+    void aSendPrintsItsResultDespiteAnOutage() throws InterruptedException {
+        keepOutcomes(false);
+        var polled = new CompletableFuture<Void>();
+        injectFaults(containing("wait=20000ms"), request -> "", request -> proxyResponse(502, ""), request -> {
+            polled.complete(null);
+            return forward(request);
+        });
+        CompletableFuture<CommandRun> sending =
+                CompletableFuture.supplyAsync(() -> exiting(0, "send", name, "--wait", "hello"));
+        CompletableFuture.anyOf(polled, sending).join();
+        var job = queue.lease();
+        job.setResult(job.payload() + " é\r\n", PayloadCodec.string());
+        job.ack();
+
+        assertThat(sending.join().out()).isEqualTo("hello é\r\n");
+        String id = Long.toString(job.id());
+        assertThat(exiting(0, "outcome", name, "--wait", id, "--result").out()).isEqualTo("hello é\r\n");
+        assertThat(exiting(0, "outcome", name, id, "--json=false").out())
+                .isEqualTo("message " + id + " is done\nhello é\r\n");
+        assertThat(exiting(0, "outcome", name, id, "--json").out()).contains("\"result\":\"hello é");
+    }
+
+    @Test
+    void theExitCodeTellsTheState() throws InterruptedException {
+        keepOutcomes(false);
+        CommandRun pending = exiting(4, "send", name, "a", "--key=A", "--wait", "10ms");
+        assertThat(pending.out()).isEmpty();
+        assertThat(pending.err()).contains("is still ready");
+        queue.lease().reject("no customer");
+        assertThat(exiting(5, "send", name, "a", "--key=A", "--wait").err()).contains("is dead: no customer");
+        assertThat(exiting(5, "send", name, "a", "--key=A", "--wait", "--json").out())
+                .contains("\"state\":\"dead\"");
+        queue.deadLetters().purge();
+        exiting(7, "outcome", name, "--key=A");
+        exiting(6, "send", name, "b", "--ttl=1ms", "--wait=1m");
+        exiting(3, "outcome", name, "--key=B");
+        exiting(3, "outcome", name + "-no", "1");
+        exiting(2, "outcome", name);
+        exiting(2, "send", name, "c", "--wait=soon");
+        exiting(2, "send", name, "--wait");
+    }
+
+    @Test
+    void nothingIsSentIfItsOutcomeCouldNotBeLookedUp() {
+        assertThat(exiting(1, "send", name, "a", "--wait").err()).contains("nothing was sent", "keepOutcomes=1h");
+        queue.changeSettings(Map.of("lease", "1m"));
+        assertThat(exiting(1, "send", name, "a", "--wait").err()).contains("does not keep outcomes");
+        keepOutcomes(false);
+        queue.addSubscription(Subscription.of(name + "-next"));
+        assertThat(exiting(1, "send", name, "a", "--wait").err()).contains("is a topic");
+        assertThat(stored()).isEmpty();
+        assertThat(node.queue(name + "-next", PayloadCodec.string()).size()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void whatIsOnlyPrintedOrMovedIsNotDone(boolean plainRoutes) {
+        keepOutcomes(plainRoutes);
+        List<Long> ids = queue.sendAll(List.of("printed", "moved", "published"));
+        var target = node.queue(name + "-next", PayloadCodec.string());
+        node.queue(name + "-topic", PayloadCodec.string()).addSubscription(Subscription.of(target.name()));
+
+        exiting(0, "receive", name);
+        exiting(0, "move", name, target.name(), "--max=1");
+        exiting(0, "move", name, name + "-topic");
+
+        assertThat(ids).map(id -> queue.outcome(id).state()).containsOnly(MessageOutcome.State.TAKEN);
+        assertThat(ids).map(id -> queue.outcome(id).movedTo()).containsExactly(null, target.name(), null);
+        assertThat(exiting(8, "outcome", name, ids.get(1).toString(), "--json=false")
+                        .out())
+                .contains("is now message " + target.browse(1).get(0).id() + " of queue " + target.name());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisabledOnOs(OS.WINDOWS)
+    void workStoresTheOutputOnlyIfAsked(boolean plainRoutes) {
+        keepOutcomes(plainRoutes);
+        long unasked = queue.send("true; echo");
+        exiting(0, "work", name, "--until-empty", "--", "sh");
+        List<Long> ids = queue.sendAll(List.of(
+                "echo '{\"n\": 1}'",
+                "printf '\\377\\000'",
+                "true",
+                "head -c 1048577 /dev/zero",
+                "head -c 17000000 /dev/zero",
+                "echo a; exit 100"));
+
+        exiting(0, "work", name, "--result", "--until-empty", "--parallel=3", "--", "sh");
+
+        EncodedMessage json = queue.outcome(ids.get(0)).result(PayloadCodec.raw());
+        assertThat(json.contentType()).isEqualTo("application/json");
+        assertThat(json.payload()).asString().isEqualTo("{\"n\": 1}\n");
+        assertThat(queue.outcome(ids.get(1)).result(PayloadCodec.raw()).payload())
+                .containsExactly(-1, 0);
+        for (long id : List.of(unasked, ids.get(2))) {
+            assertThat(queue.outcome(id).state()).isEqualTo(MessageOutcome.State.DONE);
+            assertThat(queue.outcome(id).result(PayloadCodec.raw())).isNull();
+        }
+        assertThat(ids.subList(3, 5))
+                .allSatisfy(id -> assertThat(queue.outcome(id).error()).contains("output is too large"));
+        assertThat(queue.deadLetters().size()).isEqualTo(3);
+    }
+}
