@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Message;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
@@ -16,6 +18,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -29,10 +32,6 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RecipesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-
-    private static void useShortLease(RaftNode node, String queue) {
-        node.queue(queue, PayloadCodec.string()).configure(settings -> settings.lease(Duration.ofSeconds(2)));
-    }
 
     @Test
     void dailyScheduleFollowsDaylightSavingTime() {
@@ -83,23 +82,23 @@ class RecipesTest {
     void requestGetsOneReplyAlthoughItsServerDies() throws Exception {
         var started = new CountDownLatch(1);
         var killed = new CountDownLatch(1);
-        try (TestCluster cluster = TestCluster.start(3);
-                var caller = new RequestReply(cluster.node(1), "web-1")) {
-            useShortLease(cluster.node(1), "requests");
-            RequestReply.serve(cluster.node(2), request -> {
+        try (TestCluster cluster = TestCluster.start(3)) {
+            RaftQueue<String> requests = cluster.node(1).queue("requests", PayloadCodec.string());
+            requests.changeSettings(Map.of("keepOutcomes", "1h", "lease", "2s"));
+            cluster.node(2).queue("requests", PayloadCodec.string()).subscribe(1, request -> {
                 started.countDown();
                 awaitUninterruptibly(killed);
-                return "from the dead server";
+                request.setResult("from the dead server");
             });
-            CompletableFuture<String> reply = caller.call("ping", PATIENCE);
+            CompletableFuture<MessageOutcome> reply = requests.outcomeAsync(requests.send("ping"), PATIENCE);
             assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
             cluster.kill(2);
             killed.countDown();
-            RequestReply.serve(cluster.node(3), request -> request + " answered");
+            cluster.node(3)
+                    .queue("requests", PayloadCodec.string())
+                    .subscribe(1, request -> request.setResult(request.payload() + " answered"));
 
-            assertThat(reply.get()).isEqualTo("ping answered");
-            cluster.awaitHandled(PATIENCE);
-            assertThat(cluster.node(1).queueStats("replies.web-1").sent()).isEqualTo(1);
+            assertThat(reply.get().result(String.class)).isEqualTo("ping answered");
         }
     }
 
