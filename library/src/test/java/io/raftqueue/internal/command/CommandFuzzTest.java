@@ -108,7 +108,7 @@ class CommandFuzzTest {
 
     private static Command command(Random random) {
         String queue = random.nextInt(3) == 0 ? "n".repeat(1 + random.nextInt(128)) : "q" + random.nextInt(2);
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(11)) {
             case 0 -> new Command.Send(queue, message(random));
             case 1 -> {
                 List<MessageBody> messages = new ArrayList<>();
@@ -143,6 +143,15 @@ class CommandFuzzTest {
                         Subscriptions.subscriber("a", random.nextBoolean(), "h=v" + text(random) + ",p*", "!x"),
                         Subscriptions.subscriber("b", random.nextBoolean()));
             case 7 -> new Unsubscribe(queue, "a");
+            case 8 ->
+                new AckWithResults(
+                        new DeliveryCommand.Ack(
+                                queue,
+                                5,
+                                List.of(new DeliveryCommand.Delivery(300, 7), new DeliveryCommand.Delivery(8, 9))),
+                        List.of(random.nextInt(2)),
+                        random.nextBoolean() ? List.of(message(random)) : List.of());
+            case 9 -> new LimitOutcomes(queue, 1 + (number(random) >>> 1));
             default -> new Command.DeleteQueue(queue);
         };
     }

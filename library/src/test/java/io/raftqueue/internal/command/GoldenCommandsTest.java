@@ -230,6 +230,13 @@ public class GoldenCommandsTest {
         List<Subscriber> subscribers = List.of(subscriber("a", true, "h=v,p*", "!x"), subscriber("b", false));
         batches.put("subscribe", batch(9, new Subscribe("t", subscribers, true, 300)));
         batches.put("unsubscribe", batch(9, new Unsubscribe("t", "a")));
+        var ack = new DeliveryCommand.Ack("q", 5, List.of(new Delivery(300, 77), new Delivery(7, 78)));
+        var withSends =
+                new SendingCommand.AckAndSend("q", 5, new Delivery(300, 77), List.of(new TargetedSend("a", hi())));
+        batches.put("ack-with-results", batch(9, new AckWithResults(ack, List.of(1), List.of(hi()))));
+        batches.put("ack-with-dropped-results", batch(9, new AckWithResults(ack, List.of(0, 1), List.of())));
+        batches.put("ack-with-sends-and-result", batch(9, new AckWithResults(withSends, List.of(0), List.of(body))));
+        batches.put("limit-outcomes", batch(9, new LimitOutcomes("q", 300)));
         assertPinned("/golden/commands-v9.txt", batches);
         assertThat(send.level()).isEqualTo(9);
     }
@@ -427,6 +434,14 @@ public class GoldenCommandsTest {
                                 EnumSet.range(Result.Refusal.IS_TOPIC, Result.Refusal.TOO_MANY_COPIES).stream()
                                         .map(reason -> Result.Refused.by("q", reason)))
                         .toList());
+        lists.put(
+                "looked-up",
+                List.of(new Result.LookedUp(List.of(new StoredOutcome(300, OutcomeKind.REJECTED, 5, 6, "d", 7)))));
+        lists.put(
+                "looked-up-kinds",
+                List.of(new Result.LookedUp(Stream.of(OutcomeKind.values())
+                        .map(kind -> new StoredOutcome(1, kind))
+                        .toList())));
         lists.put("cancelled", List.of(new Result.Cancelled(300, 7)));
         lists.put("refused-message", List.of(new Result.Refused(Result.Refusal.KEY_REUSED, 300)));
 

@@ -7,6 +7,7 @@ import static io.raftqueue.internal.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.queue.StateWithLog.outgoing;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -17,6 +18,7 @@ import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.GoldenCommandsTest;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
@@ -189,7 +191,7 @@ class CommandWorkTest {
     }
 
     static Stream<Case> cases() {
-        return Stream.of(sends(), fetches(), settlements(), deadLetters(), administration(), topics())
+        return Stream.of(sends(), fetches(), settlements(), deadLetters(), administration(), topics(), outcomes())
                 .flatMap(List::stream);
     }
 
@@ -316,6 +318,16 @@ class CommandWorkTest {
                     q.node.set("q", Setting.TENANT_MAX_MESSAGES, 1);
                     return List.of(subscribe, new Command.SendAll("t", q.bodies()));
                 }));
+    }
+
+    private static List<Case> outcomes() {
+        Command keep = new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 60_000L));
+        Function<Fixture, Command> ack = q -> new AckWithResults(
+                new DeliveryCommand.Ack("q", q.uid, q.leasedBackwards()), q.each(n -> n), q.bodies());
+        return List.of(
+                new Case("ack with results", q -> List.of(keep, ack.apply(q))),
+                new Case("move with outcomes", q -> List.of(keep, q.dead().move())),
+                new Case("forget outcomes", q -> List.of(keep, ack.apply(q), new LimitOutcomes("q", 1))));
     }
 
     private static long work(Case tried, Shape shape, int size) {

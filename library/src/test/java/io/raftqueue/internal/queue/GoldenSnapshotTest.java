@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -13,7 +14,9 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.GoldenBytes;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Rewrite;
 import io.raftqueue.internal.command.Rewritten;
@@ -27,6 +30,7 @@ import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -352,6 +356,44 @@ class GoldenSnapshotTest {
         apply(state, 9, 5, send, send, send, send, new Command.Send("t", message(5, 3_000)));
         assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/topics-v9.txt").bytes("topic"));
         assertThat(QueueState.restore(state.snapshot()).allStats()).isEqualTo(state.allStats());
+    }
+
+    @Test
+    void level9HasOutcomes() {
+        QueueState state = new QueueState();
+        MessageBody body = message(5, 3_000);
+        List<DeliveryCommand.Delivery> leased = IntStream.rangeClosed(1, 5)
+                .mapToObj(id -> new DeliveryCommand.Delivery(id, 4))
+                .toList();
+        apply(
+                state,
+                9,
+                3,
+                new Command.Configure("a", 0, 0),
+                new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 100_000L)));
+        apply(
+                state,
+                9,
+                4,
+                new Command.SendAll("q", Collections.nCopies(5, body)),
+                new DeliveryCommand.Lease("q", 5, 0, 0, 7));
+        apply(
+                state,
+                9,
+                5,
+                new AckWithResults(new DeliveryCommand.Ack("q", 2, leased.subList(0, 3)), List.of(2), List.of(body)),
+                new AckWithResults(new DeliveryCommand.Ack("q", 2, leased.subList(3, 4)), List.of(0), List.of()));
+        apply(
+                state,
+                9,
+                6,
+                new DeliveryCommand.Nack("q", 2, leased.subList(4, 5), DeliveryCommand.NackType.REJECT, -1, body),
+                new Redrive("q", 2, true, "a", List.of(new Rewritten(5, 2, 5, body))),
+                new LimitOutcomes("q", 300));
+
+        GoldenBytes golden = new GoldenBytes("/golden/outcomes-v9.txt");
+        assertThat(state.snapshot()).containsSequence(golden.bytes("budget")).endsWith(golden.bytes("table"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
     private static MessageBody ofTenant(String tenant) {

@@ -4,10 +4,15 @@ import static io.raftqueue.internal.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.command.Subscriptions.subscriber;
 
 import io.raftqueue.fuzz.FuzzTarget;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.GoldenBytes;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Redrive;
+import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.ArrayList;
@@ -33,6 +38,7 @@ public final class StateFuzzTargets {
                 "/golden/snapshots-v9.txt"));
         seeds.addAll(withTenants());
         seeds.add(withTopic());
+        seeds.add(withOutcomes());
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
@@ -49,6 +55,22 @@ public final class StateFuzzTargets {
         node.send("t", body);
         node.apply(subscribe("t", subscriber("a", true, "h=v,p*", "!x"), subscriber("b", false)));
         node.send("t", body, body.withHeaders(Map.of("h", "v")));
+        return node.state.snapshot();
+    }
+
+    /** A range, a result, a moved dead letter with its error, and the limit of a member. */
+    private static byte[] withOutcomes() {
+        var node = new StateWithLog();
+        MessageBody body = StateWithLog.body("m", 1);
+        node.set("dead", Setting.KEEP_OUTCOMES, 1_000);
+        node.set("q", Setting.KEEP_OUTCOMES, 1_000);
+        node.send("q", body, body, body, body);
+        long uid = node.uid("q");
+        node.apply(
+                new AckWithResults(new DeliveryCommand.Ack("q", uid, node.lease("q", 3)), List.of(2), List.of(body)));
+        node.reject("q", node.lease("q", 1), body);
+        node.apply(new Redrive("q", uid, true, "dead", List.of(new Rewritten(4, uid, 4, body))));
+        node.apply(new LimitOutcomes("q", 300));
         return node.state.snapshot();
     }
 

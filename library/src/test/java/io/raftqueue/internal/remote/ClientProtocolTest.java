@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
@@ -63,6 +64,13 @@ class ClientProtocolTest {
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetRedrives("q")), "02 00 0d 0171"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetTenants("q", 5)), "02 00 0e 0171 05"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetSubscribers("q")), "02 00 0f 0171"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.GetOutcomes(
+                                        List.of(new OutcomeLookup("q", 300), OutcomeLookup.byKey("r", "k")), 5)),
+                        "02 00 10 02 0171 00 ac02 0172 016b 05"),
                 Arguments.of(
                         new Envelope(
                                 2,
