@@ -141,7 +141,7 @@ public final class DeadLetterMoves {
                 break;
             }
             to.addMoved(item.content(), message.priority, batch.slot + i, batch);
-            OutcomeRules.removeMoved(queue, message.id, to, to, batch);
+            OutcomeRules.removeMoved(queue, message.id, to, queue, batch);
         }
         return new Result.Done();
     }

@@ -148,31 +148,33 @@ final class OutcomeRules {
     }
 
     /**
-     * Removes a message that is not leased, and that has just become the last one of the target. Its outcome takes over its
-     * error text.
+     * Removes a message that is not leased, and that has just become the last one of the target. The outcome of a dead letter
+     * takes over its error text. If it has died earlier in the target or the owner, that outcome names the new id too.
      *
-     * @param origin the queue in which the message may have died earlier. Its outcome there then names the new id too
+     * @param owner the queue whose command or redrive moves it
      */
-    static void removeMoved(QueueData source, long id, QueueData target, QueueData origin, BatchContext batch) {
+    static void removeMoved(QueueData source, long id, QueueData target, QueueData owner, BatchContext batch) {
         long newId = target.nextId() - 1;
         OutcomeTable outcomes = source.keptOutcomes();
         TrackedMessage message = source.tracked.find(id);
-        OutcomeKind kind =
-                message != null && message.state.isDead() ? OutcomeKind.of(message.state) : OutcomeKind.REDRIVEN;
-        long error = message == null ? 0 : message.errorBody;
-        long errorBytes = message == null ? 0 : message.errorBytes;
+        TrackedMessage dead = outcomes != null && message != null && message.state.isDead() ? message : null;
+        OutcomeKind kind = dead == null ? OutcomeKind.REDRIVEN : OutcomeKind.of(dead.state);
+        long error = dead == null ? 0 : dead.errorBody;
+        long errorBytes = dead == null ? 0 : dead.errorBytes;
         if (message == null) {
             batch.deliveries.delete(source, new DeliveryCommand.Delete(source.name(), id));
         } else {
-            message.errorBody = outcomes == null ? message.errorBody : 0; // so that it is not released
+            message.errorBody = dead == null ? message.errorBody : 0; // so that it is not released
             source.purge(message, batch.runs);
         }
         if (outcomes != null) {
             outcomes.put(id, kind, entry -> entry.withBody(error, errorBytes).movedTo(target.uid(), newId), batch.runs);
         }
-        if (origin.outcomes != null) {
-            origin.outcomes.follow(source.uid(), id, target.uid(), newId);
-            batch.queues.touched.add(origin);
+        for (QueueData origin : List.of(target, owner)) {
+            if (origin.outcomes != null) {
+                origin.outcomes.follow(source.uid(), id, target.uid(), newId);
+                batch.queues.touched.add(origin);
+            }
         }
     }
 

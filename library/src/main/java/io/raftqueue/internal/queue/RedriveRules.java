@@ -33,7 +33,7 @@ final class RedriveRules {
             if (!isUnchanged(message, item)) {
                 break;
             }
-            if (!move(queue, Objects.requireNonNull(to), to, item, batch.slot + i, batch)) {
+            if (!move(queue, Objects.requireNonNull(to), queue, item, batch.slot + i, batch)) {
                 return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
             }
             moved++;
@@ -71,16 +71,16 @@ final class RedriveRules {
     /**
      * Moves a message that is not leased. Returns false, and changes nothing, if the target has no capacity for it.
      *
-     * @param origin see {@link OutcomeRules#removeMoved}
+     * @param owner see {@link OutcomeRules#removeMoved}
      */
     static boolean move(
-            QueueData source, QueueData target, QueueData origin, Rewritten message, int slot, BatchContext batch) {
+            QueueData source, QueueData target, QueueData owner, Rewritten message, int slot, BatchContext batch) {
         if (!target.hasCapacityFor(1, message.content().size())) {
             return false;
         }
         batch.queues.touched.add(target);
         target.addMoved(message.content(), message.content().priority(), slot, batch);
-        OutcomeRules.removeMoved(source, message.id(), target, origin, batch);
+        OutcomeRules.removeMoved(source, message.id(), target, owner, batch);
         return true;
     }
 }

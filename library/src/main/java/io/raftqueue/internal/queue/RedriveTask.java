@@ -289,7 +289,7 @@ final class RedriveTask {
             progress = progress.with(State.TARGET_DELETED);
         } else if (neverFits(target, bytes)) {
             skip(Groups.hash(message.content().group()));
-        } else if (RedriveRules.move(source, target, origin(target, batch.queues), message, slot, batch)) {
+        } else if (RedriveRules.move(source, target, owner(batch.queues), message, slot, batch)) {
             progress = progress.plus(0, 1, 0);
             boolean precedesRequeues = plan.toOrigin() && !isInQueue() && !inQueue.isEmpty();
             if (precedesRequeues && batch.queues.rules().has(Rule.REDRIVES_GROUPS_IN_ORDER)) {
@@ -303,9 +303,8 @@ final class RedriveTask {
         return progress.state() == State.RUNNING;
     }
 
-    /** Returns the queue in which the messages for this target have died, as far as the plan tells. */
-    private QueueData origin(QueueData target, Queues queues) {
-        return plan.toOrigin() ? target : Objects.requireNonNull(queues.find(plan.queue()));
+    private QueueData owner(Queues queues) {
+        return Objects.requireNonNull(queues.find(plan.queue()));
     }
 
     long heapBytes() {

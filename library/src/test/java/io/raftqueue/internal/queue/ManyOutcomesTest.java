@@ -104,6 +104,28 @@ class ManyOutcomesTest {
         assertThat(queues.bodiesInLog()).isZero();
     }
 
+    /** The limit of a member leaves room for half as much again. */
+    @Test
+    void scatteredResultsTakeLittleMoreThanTheyCount() {
+        queues.set("q", Setting.KEEP_OUTCOMES, 240 * HOUR);
+        queues.set("q", Setting.LEASE, 12 * HOUR);
+        List<Delivery> leased = sendAndLease(1_000);
+        for (int round = 0; round < 7; round++) {
+            leased.addAll(sendAndLease(1_000));
+        }
+        Collections.shuffle(leased, random);
+        for (int from = 0; from < leased.size(); from += 20) {
+            queues.time += 100_000;
+            ackWithResults(leased.subList(from, from + 20));
+        }
+        queues.apply(new LimitOutcomes("q", 2_000 * OutcomeBudget.ROW_BYTES));
+        idle();
+
+        OutcomeBudget budget = queues.state.outcomeBudget();
+        assertThat(stats().kept()).isEqualTo(2_000);
+        assertThat(budget.heapBytes()).isLessThanOrEqualTo(budget.countedBytes() * 3 / 2);
+    }
+
     @Test
     void lowerLimitIsReachedInStepsAndAcksGoOn() {
         for (int round = 0; round < 7; round++) {
