@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * Plants defects in workers, runs, tenants, topics, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
+ * Plants defects in workers, runs, tenants, topics, outcomes, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
  * its default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
  */
 @Tag("campaign")
@@ -21,6 +21,8 @@ class SimulationMutantsTest {
     private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
     private static final String NODES = "replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
     private static final String TOPICS = "replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
+    private static final String OUTCOMES =
+            "replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
 
     enum Mutant {
         LAST_MESSAGE_OF_A_BATCH_IS_NEVER_RETURNED(
@@ -84,6 +86,23 @@ class SimulationMutantsTest {
                 "&& !moved.isEmpty()) { return true; } else if (moved == null) {"),
         REDRIVE_SKIPS_A_MESSAGE_AFTER_A_FULL_PAGE(
                 NODES, "queue/RedriveTask", "messages.get(limit - 1).id() + 1", "messages.get(limit - 1).id() + 9"),
+        REPEATED_ACK_REPLACES_THE_RESULT(
+                OUTCOMES,
+                "queue/OutcomeRules",
+                "removes.set(i, queue.tracked.find(deliveries.get(i).id()) != null);",
+                "removes.set(i);"),
+        STALE_ACK_STORES_ITS_RESULT(
+                "queue.StateModelTest#stateMatchesTheModelAndItsOwnSnapshot",
+                "queue/OutcomeRules",
+                "settled.stale().forEach(removes::clear);",
+                ""),
+        TAKEN_MESSAGE_JOINS_A_RANGE_OF_SUCCESSES(
+                OUTCOMES, "queue/OutcomeTable", "row.get(KIND) == kind.number()", "kind != null"),
+        SNAPSHOT_WAKES_NO_WAITER(
+                "replica.OutcomeScenariosTest#snapshotEndsTheWaitsOfALaggingMember",
+                "replica/StateWatcher",
+                "outcomes.onReplaced();",
+                ""),
         REDRIVE_READS_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "readBytes += size(body);", ""),
         REDRIVE_MOVES_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "movedBytes += size(body);", ""),
         REDRIVE_IGNORES_THE_ERROR(NODES, "queue/RedrivePage", "return plan.error() == null ||", "return true ||"),

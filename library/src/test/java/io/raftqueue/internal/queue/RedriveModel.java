@@ -209,7 +209,8 @@ final class RedriveModel {
                 .anyMatch(limit -> limit > 0 && one.content().size() > limit)) {
             task.skippedGroups.add(one.content().group());
             task.skipped++;
-        } else if (model.redrive(source, pass.dead, target, List.of(one)) instanceof Result.Refused) {
+        } else if (model.redrive(source, pass.dead, target, model.queues.get(task.plan.queue()), List.of(one))
+                instanceof Result.Refused) {
             task.state = State.TARGET_FULL;
         } else {
             task.moved++;

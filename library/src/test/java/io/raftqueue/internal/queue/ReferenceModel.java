@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -9,8 +10,10 @@ import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MoveDeadLetters;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Redrive;
@@ -192,6 +195,7 @@ final class ReferenceModel {
         final RedriveModel redrives = new RedriveModel();
         final TenantModel tenants = new TenantModel(this);
         final TopicModel topic = new TopicModel();
+        final OutcomeModel outcomes = new OutcomeModel(this);
         long secondaryUid;
         long secondaryBodies;
         String deadLetterQueue;
@@ -211,6 +215,12 @@ final class ReferenceModel {
 
         long setting(Setting setting) {
             return settings.get(setting);
+        }
+
+        void remove(long id, OutcomeKind outcome) {
+            if (messages.remove(id) != null) {
+                outcomes.onRemoved(id, outcome);
+            }
         }
 
         /** Whether the message is ready and no other message of its group is older or leased. */
@@ -317,6 +327,7 @@ final class ReferenceModel {
     private static final long RESTORE_ID_GAP = 4_294_967_296L;
 
     final Map<String, ModelQueue> queues = new TreeMap<>();
+    final Map<UUID, Long> outcomeLimits = new HashMap<>();
     private final int maxQueues;
     private final int maxRecentSends;
     private final InjectedBug bug;
@@ -347,6 +358,7 @@ final class ReferenceModel {
         index = newIndex;
         queues.values().forEach(queue -> refill(queue, newTime - time));
         time = newTime;
+        queues.values().forEach(queue -> queue.outcomes.time = time);
         keys.values().removeIf(key -> key.isExpired(time));
         for (ModelQueue queue : queues.values()) {
             for (Message message : List.copyOf(queue.messages.values())) {
@@ -392,7 +404,7 @@ final class ReferenceModel {
             message.tracked = true;
             deadLetter(queue, message, StoredState.EXPIRED);
         } else {
-            queue.messages.remove(message.id);
+            queue.remove(message.id, OutcomeKind.EXPIRED);
             queue.expired++;
         }
     }
@@ -402,7 +414,7 @@ final class ReferenceModel {
         long maxDeliveries = queue.setting(Setting.MAX_DELIVERIES);
         message.until = 0;
         if (message.purged) {
-            queue.messages.remove(message.id);
+            queue.remove(message.id, OutcomeKind.CANCELLED);
             queue.purged++;
         } else if (failed
                 && maxDeliveries > 0
@@ -509,6 +521,12 @@ final class ReferenceModel {
             return applyOnce(clientCommand);
         }
         ModelQueue queue = queues.get(command.queue());
+        if (command instanceof AckWithResults with) {
+            return ackWithResults(queue, with);
+        } else if (command instanceof LimitOutcomes limit) {
+            outcomeLimits.put(proposer, limit.bytes());
+            return new Result.Done();
+        }
         if (command instanceof Command.DeleteQueue) {
             queues.remove(command.queue());
             queues.values().forEach(other -> other.topic.unsubscribe(command.queue()));
@@ -598,6 +616,7 @@ final class ReferenceModel {
     ModelQueue create(String name, long epochMillis) {
         ModelQueue queue = new ModelQueue(++uids, floor);
         queue.tenants.bug = bug;
+        queue.outcomes.time = time;
         long salt = queues.values().stream()
                 .mapToLong(other -> other.metadata.idSalt())
                 .filter(other -> other != 0)
@@ -649,6 +668,7 @@ final class ReferenceModel {
         }
         queue.deadLetterQueue = target;
         queue.settings.putAll(then);
+        queue.outcomes.onConfigured();
         return new Result.Configured();
     }
 
@@ -698,7 +718,7 @@ final class ReferenceModel {
     }
 
     private static void discard(ModelQueue queue, Message message) {
-        queue.messages.remove(message.id);
+        queue.remove(message.id, OutcomeKind.CANCELLED);
         queue.purged++;
     }
 
@@ -713,10 +733,11 @@ final class ReferenceModel {
         }
         return queue == null || queue.uid != redrive.queueUid()
                 ? new Result.Requeued(0)
-                : redrive(queue, redrive.dead(), target, redrive.messages());
+                : redrive(queue, redrive.dead(), target, queue, redrive.messages());
     }
 
-    Result redrive(ModelQueue queue, boolean dead, ModelQueue target, List<Rewritten> messages) {
+    /** @param owner the queue whose command or task this is */
+    Result redrive(ModelQueue queue, boolean dead, ModelQueue target, ModelQueue owner, List<Rewritten> messages) {
         if (target == null) {
             return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
         } else if (queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
@@ -743,6 +764,7 @@ final class ReferenceModel {
                     new OutgoingMessage(
                             item.content(), 0, -1, new Scheduling(priority, Scheduling.OnName.UNNAMED, false)));
             discard(queue, message);
+            queue.outcomes.onMoved(message, target, owner);
             moved++;
         }
         return new Result.Requeued(moved);
@@ -781,6 +803,7 @@ final class ReferenceModel {
                     new OutgoingMessage(
                             item.content(), 0, -1, new Scheduling(message.priority, Scheduling.OnName.UNNAMED, false)));
             discard(queue, message);
+            queue.outcomes.onMoved(message, target, queue);
         }
         return new Result.Done();
     }
@@ -902,12 +925,12 @@ final class ReferenceModel {
             if (message != null && message.state == StoredState.LEASED) {
                 return new Result.Refused(Result.Refusal.LEASED);
             }
-            queue.messages.remove(delete.id());
+            queue.remove(delete.id(), OutcomeKind.CANCELLED);
             queue.purged += message == null ? 0 : 1;
             return new Result.Deleted(message != null);
         } else if (command instanceof DeliveryCommand.PurgeDead) {
             List<Message> dead = queue.in(StoredState::isDead);
-            dead.forEach(message -> queue.messages.remove(message.id));
+            dead.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
             queue.purged += dead.size();
             return new Result.Purged(dead.size());
         } else if (command instanceof Rewrite rewrite) {
@@ -935,6 +958,12 @@ final class ReferenceModel {
         throw new IllegalArgumentException("the model has no rule for " + command);
     }
 
+    private Result ackWithResults(ModelQueue queue, AckWithResults command) {
+        return queue == null
+                ? apply(command.ack())
+                : queue.outcomes.ack(command, () -> apply(command.ack()), () -> nextSecondaryBody(queue));
+    }
+
     private boolean settleAny(ModelQueue queue, DeliveryCommand.SettleAnyDelivery any, Delivery delivery) {
         Message message = queue.messages.get(delivery.id());
         boolean ended = message != null
@@ -947,7 +976,7 @@ final class ReferenceModel {
             boolean byLatest = ended && message.consumer == null;
             return extend(queue, extend, held(queue, byLatest ? new Delivery(message.id, message.entry) : delivery));
         } else if (ended) {
-            queue.messages.remove(message.id);
+            queue.remove(message.id, OutcomeKind.DONE);
             queue.acked.put(message.id, 0L); // by no delivery that can be repeated
             return true;
         }
@@ -1443,6 +1472,7 @@ final class ReferenceModel {
                 comeBack(queue, message);
                 queue.tenants.onArriving(message);
                 queue.messages.put(id, message);
+                queue.outcomes.onReturned(id);
                 queue.taken--;
                 queue.putBack++;
                 count++;
@@ -1456,7 +1486,7 @@ final class ReferenceModel {
             keys.values().removeIf(key -> key.queue() == queue);
         }
         List<Message> gone = queue.in(state -> state == StoredState.READY || state == StoredState.DELAYED);
-        gone.forEach(message -> queue.messages.remove(message.id));
+        gone.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
         queue.in(state -> state == StoredState.LEASED).forEach(message -> message.purged = true);
         queue.returnable.clear();
         queue.tenants.onQueuePurged();
@@ -1604,7 +1634,7 @@ final class ReferenceModel {
         List<Result> parts =
                 fetch(queue, take.max(), take.maxBytes(), take.multiRun(), Integer.MAX_VALUE, Pipelining.NONE, run -> {
                     run.forEach(message -> {
-                        queue.messages.remove(message.id);
+                        queue.remove(message.id, OutcomeKind.TAKEN);
                         queue.returnable.put(message.id, message);
                     });
                     queue.taken += run.size();
@@ -1711,7 +1741,7 @@ final class ReferenceModel {
 
     private boolean ack(ModelQueue queue, Delivery delivery) {
         if (held(queue, delivery) != null) {
-            queue.messages.remove(delivery.id());
+            queue.remove(delivery.id(), OutcomeKind.DONE);
             queue.acked.put(delivery.id(), delivery.entry());
             queue.ackedAt.put(delivery.id(), time);
         }
@@ -1763,6 +1793,7 @@ final class ReferenceModel {
     private void rewrite(ModelQueue queue, Rewritten item) {
         Message message = queue.messages.get(item.id());
         if (message == null) {
+            queue.outcomes.rewrite(item, () -> nextSecondaryBody(queue));
             return;
         }
         if (message.bodyQueue == item.bodyQueue() && message.body == item.body()) {

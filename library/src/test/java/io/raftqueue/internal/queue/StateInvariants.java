@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies entries to a state, and checks what holds for any commands: no fetch exceeds its bytes, groups are leased in
  * order, the work of an entry is in proportion to what it names and changes, and the leader's own commands are small and
- * copy bodies faithfully. {@link RedriveInvariants}, {@link TenantInvariants} and
- * {@link TopicInvariants} add their own. It keeps every body, so
+ * copy bodies faithfully. {@link RedriveInvariants}, {@link TenantInvariants}, {@link TopicInvariants} and
+ * {@link OutcomeInvariants} add their own. It keeps every body, so
  * that the sizes are the real ones and not those that the state records.
  */
 public final class StateInvariants {
@@ -101,7 +101,8 @@ public final class StateInvariants {
         List<ReplicatedQueueStats> before = state.allStats();
         redrives.before(commands);
         var topics = new TopicInvariants(before, onViolation);
-        var recorder = new Recorder(commands, topics, changes);
+        var outcomes = new OutcomeInvariants(state, before, onViolation);
+        var recorder = new Recorder(batch.commands(), topics, outcomes, changes);
         long reads = -state.trackedReads();
         Outcome outcome = state.apply(index, time, batch, recorder);
         reads += state.trackedReads();
@@ -132,7 +133,8 @@ public final class StateInvariants {
             require(
                     reads <= allowedReads,
                     "work: entry " + index + " read " + reads + " messages, not " + allowedReads);
-            topics.after(commands, applied.results());
+            outcomes.after(commands);
+            topics.after(batch.commands(), applied.results());
             redrives.after(commands, applied.results(), recorder.moved);
             tenants.after(commands, commands.stream().allMatch(StateInvariants::holdsMessages));
         }
@@ -314,17 +316,20 @@ public final class StateInvariants {
 
     /** Follows the bodies of one entry, and forwards the changes. */
     private final class Recorder implements Changes {
-        private record Slot(Command command, int number) {}
+        private record Slot(Command command, int number, MessageBody body) {}
 
         final List<Moved> moved = new ArrayList<>();
         private final List<Slot> slots;
         private final TopicInvariants topics;
+        private final OutcomeInvariants outcomes;
         private final Changes next;
 
-        Recorder(List<Command> commands, TopicInvariants topics, Changes next) {
+        Recorder(List<Command> commands, TopicInvariants topics, OutcomeInvariants outcomes, Changes next) {
+            this.outcomes = outcomes;
             this.topics = topics;
             this.slots = commands.stream()
-                    .flatMap(command -> IntStream.range(0, command.bodies()).mapToObj(i -> new Slot(command, i)))
+                    .flatMap(command -> IntStream.range(0, command.bodies())
+                            .mapToObj(i -> new Slot(command.unwrap(), i, command.body(i))))
                     .toList();
             this.next = next;
         }
@@ -333,7 +338,7 @@ public final class StateInvariants {
         public void stored(long bodyQueue, long firstBody, int count, long index, int firstSlot) {
             for (int i = 0; i < count; i++) {
                 Slot slot = slots.get(firstSlot + i);
-                MessageBody body = slot.command().body(slot.number());
+                MessageBody body = slot.body();
                 bodies.put(new Location(bodyQueue, firstBody + i), body);
                 tenants.onStored(body);
                 topics.onStored(bodyQueue, firstSlot + i);
@@ -357,7 +362,14 @@ public final class StateInvariants {
 
         @Override
         public void queueDropped(long queueUid, String queue) {
+            outcomes.onEnded(queue, 0, Long.MAX_VALUE);
             next.queueDropped(queueUid, queue);
+        }
+
+        @Override
+        public void ended(String queue, long fromId, long toId) {
+            outcomes.onEnded(queue, fromId, toId);
+            next.ended(queue, fromId, toId);
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -12,9 +13,11 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.GoldenCommandsTest;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Mutations;
+import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
@@ -91,8 +94,13 @@ class StateModelTest {
 
     private static final int TOPICS_SEEDS = Integer.getInteger("seeds.topics", 1 + SEEDS / 8);
 
+    /** Seeds from this one on, and their negatives, also use outcomes. One in four keeps the topics. */
+    private static final long FIRST_OUTCOMES_SEED = 3 * FIRST_TENANTS_SEED;
+
+    private static final int OUTCOMES_SEEDS = Integer.getInteger("seeds.outcomes", 1 + SEEDS / 6);
+
     /** Negative seeds are like those with jobs, and also run redrives. */
-    private static long[] allSeeds(int withJobs, int withTenants, int withTopics) {
+    private static long[] allSeeds(int withJobs, int withTenants, int withTopics, int withOutcomes) {
         long offset = Long.getLong("simulation.seed", 0);
         return Stream.of(
                         LongStream.range(0, SEEDS),
@@ -102,7 +110,9 @@ class StateModelTest {
                         LongStream.range(0, withTenants)
                                 .map(number -> (FIRST_TENANTS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)),
                         LongStream.range(0, withTopics)
-                                .map(number -> (FIRST_TOPICS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
+                                .map(number -> (FIRST_TOPICS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)),
+                        LongStream.range(0, withOutcomes)
+                                .map(number -> (FIRST_OUTCOMES_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
                 .flatMapToLong(seeds -> seeds)
                 .toArray();
     }
@@ -111,7 +121,8 @@ class StateModelTest {
     void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
-        for (long seed : one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS, TOPICS_SEEDS) : new long[] {one}) {
+        for (long seed :
+                one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS, TOPICS_SEEDS, OUTCOMES_SEEDS) : new long[] {one}) {
             Run run = new Run(seed, InjectedBug.NONE);
             try {
                 run.run();
@@ -153,7 +164,7 @@ class StateModelTest {
      */
     @Test
     void perEntryLimitsAreNotObservable() {
-        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3, TOPICS_SEEDS / 3)) {
+        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3, TOPICS_SEEDS / 3, OUTCOMES_SEEDS / 3)) {
             Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
                 run.run();
@@ -238,6 +249,7 @@ class StateModelTest {
         private final boolean redrives;
         private final boolean tenants;
         private final boolean topics;
+        private final boolean outcomes;
 
         /** The steps of redrives that a leader has prepared. */
         private final List<Command> steps = new ArrayList<>();
@@ -265,7 +277,8 @@ class StateModelTest {
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
             redrives = seed < 0;
             tenants = Math.abs(seed) >= FIRST_TENANTS_SEED;
-            topics = Math.abs(seed) >= FIRST_TOPICS_SEED;
+            outcomes = Math.abs(seed) >= FIRST_OUTCOMES_SEED;
+            topics = Math.abs(seed) >= FIRST_TOPICS_SEED && (!outcomes || Math.abs(seed) % 4 == 2);
             jobs = redrives || seed >= FIRST_JOBS_SEED;
             random = new Random(seed);
             idles = seed % 2 == 1;
@@ -303,8 +316,9 @@ class StateModelTest {
             byte[] bytes = CommandCodec.encode(batch);
             index += 1 + random.nextInt(3);
             expireAllDue();
-            Outcome outcome = applyNow(bytes);
             model.advance(index, time());
+            OutcomeModel.compare(model, state, bodies);
+            Outcome outcome = applyNow(bytes);
             model.proposer = batch.node();
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
             assertThat(outcome).isEqualTo(new Outcome.Applied(expected));
@@ -404,9 +418,11 @@ class StateModelTest {
             assertThat(restored.allStats()).isEqualTo(state.allStats());
             assertThat(state.allStats()).isEqualTo(List.copyOf(statsByQueue.values()));
             assertThat(statsByQueue.keySet()).isEqualTo(model.queues.keySet());
-            model.queues.forEach((name, queue) ->
-                    assertThat(statsByQueue.get(name)).isEqualTo(expectedStats(name, queue, tokens(name))));
+            model.queues.forEach((name, queue) -> assertThat(statsByQueue.get(name))
+                    .isEqualTo(expectedStats(
+                            name, queue, tokens(name), statsByQueue.get(name).outcomes())));
             model.queues.forEach(this::compare);
+            OutcomeModel.compare(model, state, bodies);
             if (state.nextDue() == 0) {
                 return; // a purge has not released all bodies yet
             }
@@ -475,6 +491,7 @@ class StateModelTest {
                     liveBodies.add(List.of(message.bodyQueue, message.body));
                     liveBodies.add(List.of(queue.secondaryUid, message.errorBody));
                 }
+                queue.outcomes.bodies().forEach(each -> liveBodies.add(List.of(each.bodyQueue(), each.body())));
             }
             return liveBodies;
         }
@@ -488,8 +505,9 @@ class StateModelTest {
             return reported;
         }
 
-        /** The backlog is short enough here for bytes and times to be exact. */
-        private static ReplicatedQueueStats expectedStats(String name, ReferenceModel.ModelQueue queue, int tokens) {
+        /** The backlog is short enough here for bytes and times to be exact. {@link OutcomeModel} checks the outcomes. */
+        private static ReplicatedQueueStats expectedStats(
+                String name, ReferenceModel.ModelQueue queue, int tokens, OutcomeStats outcomes) {
             List<ReferenceModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<ReferenceModel.Message> available = queue.ready();
             ReferenceModel.Message head =
@@ -528,7 +546,8 @@ class StateModelTest {
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress(),
-                    queue.topic.stats());
+                    queue.topic.stats(),
+                    outcomes);
         }
 
         @Override
@@ -601,7 +620,9 @@ class StateModelTest {
 
         private Command plainCommand() {
             String queue = anyQueue();
-            if (topics && random.nextInt(3) == 0) {
+            if (outcomes && random.nextInt(5) < 2) {
+                return outcomeCommand(queue);
+            } else if (topics && random.nextInt(3) == 0) {
                 return topicCommand(queue);
             } else if (redrives && random.nextInt(4) == 0) {
                 return redriveCommand(queue);
@@ -669,6 +690,52 @@ class StateModelTest {
         /** With jobs, most commands meet in two queues. */
         private String anyQueue() {
             return "q" + random.nextInt(jobs && random.nextInt(4) > 0 ? 2 : MAX_QUEUES + 1);
+        }
+
+        /** Ends many messages, with results of stale, repeated and refused acks among them, and changes what is kept. */
+        private Command outcomeCommand(String queue) {
+            return switch (random.nextInt(24)) {
+                case 0, 1, 2 ->
+                    new Command.Configure(
+                            queue,
+                            Map.of(
+                                    Setting.KEEP_OUTCOMES,
+                                    List.of(0L, 300L, 2_000L, 3_600_000L, 3_600_000L)
+                                            .get(random.nextInt(5))));
+                case 3 -> new LimitOutcomes(queue, random.nextInt(5) == 0 ? 1 + random.nextInt(200) : 1 << 20);
+                case 4, 5, 6 -> new Command.SendAll(queue, List.of(message(), message(), message()));
+                case 7, 8, 9, 10 -> new DeliveryCommand.Lease(queue, 4, 0, 1_000, 7, null, true, 0);
+                case 11, 12 -> nack(queue);
+                case 13 -> move(queue);
+                case 14, 15 -> redrive(queue);
+                case 16, 17 -> rewriteOutcome(queue);
+                case 18 -> withResults(new DeliveryCommand.SettleAnyDelivery(queue, uid(queue), deliveries(queue), -1));
+                case 19, 20 ->
+                    withResults(new SendingCommand.AckAndSend(
+                            queue, uid(queue), deliveries(queue).get(0), targetedJobs(anyQueue())));
+                default -> withResults(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
+            };
+        }
+
+        private Command withResults(DeliveryCommand.SettleCommand ack) {
+            int sure = random.nextInt(ack.deliveries().size());
+            List<Integer> positions = IntStream.range(0, ack.deliveries().size())
+                    .filter(i -> i == sure || random.nextBoolean())
+                    .boxed()
+                    .toList();
+            int results = random.nextInt(8) == 0 ? 0 : positions.size();
+            return new AckWithResults(
+                    ack,
+                    positions,
+                    Stream.generate(this::message).limit(results).toList());
+        }
+
+        private Command rewriteOutcome(String name) {
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            List<Rewritten> all = queue == null ? List.of() : queue.outcomes.bodies();
+            return all.isEmpty()
+                    ? rewrite(name)
+                    : new Rewrite(name, queue.uid, List.of(all.get(random.nextInt(all.size()))));
         }
 
         /** Mostly q0 is the topic. Its subscribers change, fill up and drain. */
@@ -1133,7 +1200,7 @@ class StateModelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {FIRST_JOBS_SEED + 1, FIRST_TENANTS_SEED})
+    @ValueSource(longs = {FIRST_JOBS_SEED + 1, FIRST_TENANTS_SEED, FIRST_OUTCOMES_SEED})
     @Tag("slow")
     void corruptedSnapshotsAreRejectedOrRoundTrip(long scenario) {
         Run run = new Run(scenario, InjectedBug.NONE);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
@@ -163,7 +164,7 @@ final class TenantModel {
                     .sorted(Comparator.comparing(message -> message.state == StoredState.READY ? message.priority : 0))
                     .limit(max - count)
                     .toList();
-            gone.forEach(message -> queue.messages.remove(message.id));
+            gone.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
             count += gone.size();
         }
         for (Message leased : in(tenant, state -> state == StoredState.LEASED)) {

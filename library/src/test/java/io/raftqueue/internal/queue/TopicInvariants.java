@@ -72,7 +72,7 @@ final class TopicInvariants {
     void after(List<Command> commands, List<Result> results) {
         int slot = 0;
         for (int i = 0; i < commands.size(); i++) {
-            Command command = commands.get(i);
+            Command command = commands.get(i).unwrap();
             if (command instanceof Subscribe
                     || command instanceof Unsubscribe
                     || command instanceof Command.DeleteQueue) {
@@ -88,7 +88,7 @@ final class TopicInvariants {
                             results.get(i));
                 }
             }
-            slot += command.bodies();
+            slot += commands.get(i).bodies(); // with the results of an ack
         }
     }
 
