@@ -303,6 +303,7 @@ class ArchitectureTest {
                         INTERNAL + "command.."),
                 rule(
                         REMOTE + ".server..",
+                        INTERNAL + "heap..",
                         BACKEND,
                         INTERNAL + "spi..",
                         TIME,

@@ -65,6 +65,11 @@ public record MemoryLimits(long heap) {
         return heap / 8;
     }
 
+    /** The waits of remote clients for outcomes, of which one request holds hundreds. */
+    public long outcomeWaits() {
+        return heap / 16;
+    }
+
     /** Messages that were fetched and have not reached their callers. */
     public long fetchedMessages() {
         return heap / 4;

@@ -17,6 +17,7 @@ class MemoryLimitsTest {
     private static final Set<String> WITHIN_BUDGET = Set.of(
             "stateInShortHeap",
             "outcomes",
+            "outcomeWaits",
             "stateForSends",
             "stateForLeases",
             "stateWithReserve",

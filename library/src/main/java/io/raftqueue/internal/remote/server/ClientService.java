@@ -72,7 +72,8 @@ public final class ClientService implements ClientEndpoint {
         var waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
-        this.outcomes = new OutcomeRequests(backend, member, responses, timer, readers);
+        this.outcomes = new OutcomeRequests(
+                backend, member, responses, timer, readers, backend.heap().share());
     }
 
     @Override

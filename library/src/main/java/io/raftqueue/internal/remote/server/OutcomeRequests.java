@@ -1,11 +1,13 @@
 package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NotAllowedException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest.GetOutcomes;
@@ -26,15 +28,20 @@ import java.util.concurrent.TimeUnit;
  * and non-blocking.
  *
  * @param readers threads that may block on the disk
+ * @param waits the heap of the long polls
  */
 record OutcomeRequests(
         QueueBackend backend,
         ClusterMember member,
         Responses responses,
         ScheduledExecutorService timer,
-        Executor readers) {
+        Executor readers,
+        HeapShare waits) {
     /** A response includes bodies until they exceed this size. The client asks again for the others. */
     private static final int MAX_BODY_BYTES = 1 << 20;
+
+    /** The heap of one lookup while it waits, with its entry in the member's index. */
+    private static final long WAIT_BYTES = 400;
 
     /** @param endWait see {@link ClientService#respond} */
     CompletableFuture<ProtocolResponse> handle(
@@ -51,17 +58,32 @@ record OutcomeRequests(
         if (!refused.isEmpty()) {
             return CompletableFuture.completedFuture(responses.stats(List.of(), refused));
         }
+        long bytes =
+                request.waitMillis() == 0 ? 0 : WAIT_BYTES * request.lookups().size();
+        reserve(bytes);
         return backend.readBarrier(ClientService.deadline(backend))
                 .thenCompose(upToDate ->
                         request.waitMillis() == 0 ? member.outcomes(request.lookups()) : await(request, endWait))
+                .whenComplete((outcomes, failure) -> waits.add(-bytes))
                 .thenApplyAsync(this::withBodies, readers);
+    }
+
+    /** The client keeps the waits that are refused, and asks again until their deadlines. */
+    private void reserve(long bytes) {
+        waits.add(bytes);
+        if (bytes > 0 && waits.used() > waits.budget().limits().outcomeWaits()) {
+            waits.add(-bytes);
+            throw new OverloadedException("not applied: clients already wait for " + waits.used() / WAIT_BYTES
+                    + " outcomes on this node; wait for fewer at once, or give it more heap");
+        }
     }
 
     /** Completes with no outcomes on timeout. */
     private CompletableFuture<List<StoredOutcome>> await(GetOutcomes request, CompletableFuture<Void> endWait) {
         CompletableFuture<List<StoredOutcome>> ended = member.awaitOutcomes(request.lookups());
         long millis = Math.min(request.waitMillis(), LongPolls.MAX_WAIT_MILLIS);
-        Future<?> timeout = timer.schedule(() -> ended.complete(List.of()), millis, TimeUnit.MILLISECONDS);
+        Runnable timeOut = () -> ended.complete(List.of());
+        Future<?> timeout = timer.schedule(timeOut, millis, TimeUnit.MILLISECONDS);
         var unused = endWait.thenRun(() -> ended.cancel(false));
         return ended.whenComplete((outcomes, failure) -> timeout.cancel(false));
     }
