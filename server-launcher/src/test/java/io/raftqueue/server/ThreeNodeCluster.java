@@ -93,7 +93,7 @@ public final class ThreeNodeCluster {
         return lab.map(l -> l.httpAddress(node)).orElse("localhost:" + http[node]);
     }
 
-    NodeProcess node(int node) {
+    public NodeProcess node(int node) {
         return nodes[node];
     }
 

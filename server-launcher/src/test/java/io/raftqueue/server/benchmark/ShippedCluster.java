@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -16,10 +17,11 @@ import java.util.stream.Stream;
  * checkout.
  */
 final class ShippedCluster implements AutoCloseable {
-    private static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
+    static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
 
     private final Processes processes;
     private final ThreeNodeCluster cluster;
+    private final int nodes;
 
     ShippedCluster(Path directory) throws IOException {
         this(directory, Map.of());
@@ -30,6 +32,7 @@ final class ShippedCluster implements AutoCloseable {
     }
 
     ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
+        this.nodes = nodes;
         processes = Processes.in(Files.createTempDirectory(Files.createDirectories(directory), "cluster"));
         cluster = new ThreeNodeCluster(processes, nodes, SCRIPT.with(environment));
         try {
@@ -50,6 +53,30 @@ final class ShippedCluster implements AutoCloseable {
         File[] files =
                 cluster.directory(cluster.leader()).toFile().listFiles((directory, name) -> name.endsWith(".seg"));
         return Stream.of(files).mapToLong(File::length).sum();
+    }
+
+    /** Returns the size of the leader's log, with the compacted files. */
+    long diskBytes() {
+        File[] files = cluster.directory(cluster.leader())
+                .toFile()
+                .listFiles((directory, name) -> name.startsWith("carried-"));
+        return logBytes() + Stream.of(files).mapToLong(File::length).sum();
+    }
+
+    String[] addresses() {
+        return IntStream.range(0, nodes).mapToObj(cluster::httpAddress).toArray(String[]::new);
+    }
+
+    long leaderPid() {
+        return cluster.node(cluster.leader()).pid();
+    }
+
+    /** Kills all nodes, and starts them again. */
+    void restart() throws InterruptedException {
+        for (int node = 0; node < nodes; node++) {
+            cluster.node(node).kill();
+        }
+        cluster.startAll();
     }
 
     @Override
