@@ -91,8 +91,13 @@ class SimulationMutantsTest {
                 "queue/OutcomeRules",
                 "removes.set(i, queue.tracked.find(deliveries.get(i).id()) != null);",
                 "removes.set(i);"),
-        STALE_ACK_STORES_ITS_RESULT(
+        REFUSED_ACK_STORES_ITS_RESULT(
                 "queue.StateModelTest#stateMatchesTheModelAndItsOwnSnapshot",
+                "queue/OutcomeRules",
+                "index >= 0 && queue.tracked.find(id) == null",
+                "index >= 0"),
+        STALE_ACK_STORES_ITS_RESULT(
+                "queue.StateScriptsTest#everyCommandIsInAScript",
                 "queue/OutcomeRules",
                 "settled.stale().forEach(removes::clear);",
                 ""),

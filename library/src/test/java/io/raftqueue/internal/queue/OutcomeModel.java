@@ -193,7 +193,7 @@ final class OutcomeModel {
         assertThat(stats.bytes())
                 .as("bytes")
                 .isEqualTo(bodies().stream()
-                        .mapToLong(body -> 64 + body.content().size())
+                        .mapToLong(body -> 64L + body.content().size())
                         .sum());
         assertThat(stats.forgotten())
                 .as("forgotten")
