@@ -421,7 +421,7 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
     }
 
-    /** The records of acknowledged and moved messages are kept for twenty minutes, and those of ended redrives for good. */
+    /** The records of acknowledged and moved messages are kept for twenty minutes, and those of ended redrives permanently. */
     @Override
     public long recordBytes() {
         return 2_000 + 10L * valueByDelivery.size();
