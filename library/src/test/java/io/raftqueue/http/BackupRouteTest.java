@@ -7,7 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.log.BackupReader;
-import java.io.ByteArrayOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -61,12 +61,11 @@ class BackupRouteTest {
         send(5);
         HttpResponse<InputStream> response = get();
         assertThat(response.statusCode()).isEqualTo(200);
-        BackupReader.Content content = BackupReader.check(response.body());
+        byte[] streamed = response.body().readAllBytes();
+        BackupReader.Content content = BackupReader.check(new ByteArrayInputStream(streamed));
         assertThat(content.messages()).isEqualTo(5);
         assertThat(content.origin().clock()).isNotNull();
-        var written = new ByteArrayOutputStream();
-        node.backup(written);
-        assertThat((long) written.size()).isEqualTo(content.bytes());
+        assertThat(content.bytes()).isEqualTo(streamed.length).isGreaterThan(5 << 20);
     }
 
     @Test
