@@ -236,6 +236,7 @@ public class GoldenCommandsTest {
         batches.put("ack-with-results", batch(9, new AckWithResults(ack, List.of(1), List.of(hi()))));
         batches.put("ack-with-dropped-results", batch(9, new AckWithResults(ack, List.of(0, 1), List.of())));
         batches.put("ack-with-sends-and-result", batch(9, new AckWithResults(withSends, List.of(0), List.of(body))));
+        batches.put("ack-unprocessed", batch(9, AckWithResults.ofUnprocessed(ack)));
         batches.put("limit-outcomes", batch(9, new LimitOutcomes("q", 300)));
         assertPinned("/golden/commands-v9.txt", batches);
         assertThat(send.level()).isEqualTo(9);

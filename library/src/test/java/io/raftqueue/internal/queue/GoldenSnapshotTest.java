@@ -396,6 +396,26 @@ class GoldenSnapshotTest {
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
+    @Test
+    void level9HasOutcomesOfUnprocessedMessages() {
+        QueueState state = new QueueState();
+        MessageBody body = message(5, 3_000);
+        var printed = new DeliveryCommand.Ack("q", 2, List.of(new DeliveryCommand.Delivery(1, 4)));
+        var copy = new SendingCommand.TargetedSend("a", new SendingCommand.OutgoingMessage(body, -1, -1));
+        var moved = new SendingCommand.AckAndSend("q", 2, new DeliveryCommand.Delivery(2, 4), List.of(copy));
+        apply(
+                state,
+                9,
+                3,
+                new Command.Configure("a", 0, 0),
+                new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 100_000L)));
+        apply(state, 9, 4, new Command.SendAll("q", List.of(body, body)), new DeliveryCommand.Lease("q", 2, 0, 0, 7));
+        apply(state, 9, 5, AckWithResults.ofUnprocessed(printed), AckWithResults.ofUnprocessed(moved));
+
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/outcomes-v9.txt").bytes("unprocessed"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
     private static MessageBody ofTenant(String tenant) {
         return new MessageBody(new byte[5], "text/plain", Map.of("raftqueue.tenant", tenant), 3, null);
     }

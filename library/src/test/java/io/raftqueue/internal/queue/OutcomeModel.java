@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Rewritten;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.queue.ReferenceModel.Message;
@@ -97,7 +98,8 @@ final class OutcomeModel {
         ending.targetId = target.nextId - 1;
         for (ModelQueue origin : List.of(target, owner)) {
             for (Ending earlier : origin.outcomes.endings.values()) {
-                if (origin != queue && earlier.target == queue && earlier.targetId == message.id) {
+                boolean followed = origin != queue && earlier.kind != OutcomeKind.MOVED;
+                if (followed && earlier.target == queue && earlier.targetId == message.id) {
                     earlier.target = target;
                     earlier.targetId = ending.targetId;
                 }
@@ -106,7 +108,7 @@ final class OutcomeModel {
     }
 
     /** A message gets the result of the first of its deliveries that the ack accepts. */
-    Result ack(AckWithResults command, Supplier<Result> ack, Supplier<Long> nextBody) {
+    Result ack(AckWithResults command, Supplier<Result> ack, Supplier<Long> nextBody, Map<String, ModelQueue> queues) {
         acked.clear();
         Result result = ack.get();
         List<Integer> stale = result instanceof Result.Settled settled ? settled.stale() : List.of();
@@ -116,7 +118,9 @@ final class OutcomeModel {
                 continue;
             }
             Ending ending = endings.get(id);
-            if (command.results().isEmpty()) {
+            if (command.unprocessed()) {
+                markUnprocessed(ending, command, result, queues);
+            } else if (command.results().isEmpty()) {
                 ending.forgotten = true;
                 explained++;
             } else {
@@ -125,6 +129,21 @@ final class OutcomeModel {
             }
         }
         return result;
+    }
+
+    /** It is taken. It names its copy if the ack has sent exactly one, and not to a topic. */
+    private static void markUnprocessed(
+            Ending ending, AckWithResults command, Result result, Map<String, ModelQueue> queues) {
+        ending.kind = OutcomeKind.TAKEN;
+        if (command.ack() instanceof SendingCommand.AckAndSend move
+                && move.sends().size() == 1) {
+            ModelQueue target = queues.get(move.sends().get(0).queue());
+            if (!target.topic.exists()) {
+                ending.kind = OutcomeKind.MOVED;
+                ending.target = target;
+                ending.targetId = ((Result.SentEach) result).ids().get(0);
+            }
+        }
     }
 
     void rewrite(Rewritten item, Supplier<Long> nextBody) {

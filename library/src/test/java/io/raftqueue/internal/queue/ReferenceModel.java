@@ -961,7 +961,7 @@ final class ReferenceModel {
     private Result ackWithResults(ModelQueue queue, AckWithResults command) {
         return queue == null
                 ? apply(command.ack())
-                : queue.outcomes.ack(command, () -> apply(command.ack()), () -> nextSecondaryBody(queue));
+                : queue.outcomes.ack(command, () -> apply(command.ack()), () -> nextSecondaryBody(queue), queues);
     }
 
     private boolean settleAny(ModelQueue queue, DeliveryCommand.SettleAnyDelivery any, Delivery delivery) {

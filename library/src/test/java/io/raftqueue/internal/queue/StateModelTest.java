@@ -694,7 +694,7 @@ class StateModelTest {
 
         /** Ends many messages, with results of stale, repeated and refused acks among them, and changes what is kept. */
         private Command outcomeCommand(String queue) {
-            return switch (random.nextInt(24)) {
+            return switch (random.nextInt(27)) {
                 case 0, 1, 2 ->
                     new Command.Configure(
                             queue,
@@ -713,6 +713,15 @@ class StateModelTest {
                 case 19, 20 ->
                     withResults(new SendingCommand.AckAndSend(
                             queue, uid(queue), deliveries(queue).get(0), targetedJobs(anyQueue())));
+                case 21 -> AckWithResults.ofUnprocessed(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
+                case 22, 23 -> {
+                    List<SendingCommand.TargetedSend> sends = targetedJobs(anyQueue());
+                    yield AckWithResults.ofUnprocessed(new SendingCommand.AckAndSend(
+                            queue,
+                            uid(queue),
+                            deliveries(queue).get(0),
+                            random.nextInt(4) == 0 ? sends : sends.subList(0, 1)));
+                }
                 default -> withResults(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
             };
         }
