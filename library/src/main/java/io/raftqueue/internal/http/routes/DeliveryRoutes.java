@@ -133,10 +133,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         EncodedMessage result = body.result();
         List<SendJson.Outgoing> outgoing = body.sends();
         Consumer<Sends> sends = outgoing == null ? none -> {} : SendJson.permitted(call, node, outgoing);
-        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
-        if (isUnprocessed(call, result != null)) {
-            queue = RequestViews.of(node).withUnprocessedAcks(queue);
-        }
+        RaftQueue<EncodedMessage> queue = queueForAck(call, timeout, result != null);
         if (result == null && outgoing == null) {
             return settle(call, queue, Settlement.ack());
         }
@@ -147,14 +144,18 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 .thenApply(ids -> outgoing == null ? Response.empty(204) : Response.json(200, QueueRoutes.ids(ids)));
     }
 
-    /** It is a header, which a node that keeps no outcomes ignores, whereas it would refuse a parameter. */
-    private static boolean isUnprocessed(Call call, boolean hasResult) {
+    /**
+     * Returns the queue, whose acks are marked if the request says that nothing was processed. That is a header, which a node that
+     * keeps no outcomes ignores, whereas it would refuse a parameter.
+     */
+    private RaftQueue<EncodedMessage> queueForAck(Call call, Duration timeout, boolean hasResult) {
         String outcome = call.header("Raftqueue-Outcome");
         if (outcome != null && (hasResult || !outcome.equalsIgnoreCase("taken"))) {
             throw Problem.MALFORMED.reject(
                     "nothing was acknowledged: header Raftqueue-Outcome must be taken, and the ack must then have no result");
         }
-        return outcome != null;
+        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        return outcome == null ? queue : RequestViews.of(node).withUnprocessedAcks(queue);
     }
 
     private void addSettleRoute(
@@ -199,10 +200,10 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         try {
             receipts = receipts(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.reject(
-                    "the body is not a list of receipts, {\"receipts\":[\"…\"]}: " + Json.errorMessage(e));
+            throw Problem.MALFORMED.reject("the body is not a list of receipts, {\"receipts\":[\"…\"]}: "
+                    + Json.errorMessage(e) + "; a result needs an ack of its own, deliveries/{receipt}/ack");
         }
-        return queues.queue(call, timeout)
+        return queueForAck(call, timeout, false)
                 .settleAsync(receipts, Settlement.ack())
                 .thenApply(stale -> {
                     List<String> acked = new ArrayList<>(receipts);

@@ -27,6 +27,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -53,6 +54,8 @@ public final class SendJson {
     private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
     private static final List<String> OPTIONAL_FIELDS = List.of("payloadBase64", "contentType", "headers");
+
+    private static final byte[] EMPTY_STRING = {'"', '"'};
 
     /** The query parameters of a single send. */
     static final List<String> PARAMETERS =
@@ -186,36 +189,34 @@ public final class SendJson {
      */
     record Ack(@Nullable EncodedMessage result, @Nullable List<Outgoing> sends) {}
 
-    /** Reads sends, a result in the form of a payload, or both. A result that is null counts as none. */
+    /** Reads sends, a result in the form of a payload, or both. A field that is null counts as missing. */
     static Ack ack(byte[] body) {
         try {
             Map<String, byte[]> members = MessageJson.members(body);
-            if (!members.containsKey("result") && !members.containsKey("resultBase64")) {
-                return new Ack(null, sends(members));
-            }
             members.values().removeIf(SendJson::isNull);
             EncodedMessage result = removeResult(members);
             return new Ack(result, members.isEmpty() ? null : sends(members));
         } catch (IOException e) {
-            throw rejection("sends", e);
+            throw Problem.MALFORMED.reject(
+                    "nothing was acknowledged: the body must have a result, {\"result\":…}, messages to send,"
+                            + " {\"sends\":[{\"queue\":…,\"payload\":…}]}, or both: " + Json.errorMessage(e));
         }
     }
 
-    private static @Nullable EncodedMessage removeResult(Map<String, byte[]> members) {
-        try {
-            boolean present = members.containsKey("result") || members.containsKey("resultBase64");
-            EncodedMessage result = present ? message(members, "result") : null;
-            members.remove("contentType");
-            for (String field : members.keySet()) {
-                if (!field.equals("sends")) {
-                    throw new IOException(Uri.abbreviate(field) + " is not a field of an ack");
-                }
-            }
-            return result;
-        } catch (IOException e) {
-            throw Problem.MALFORMED.reject(
-                    "nothing was acknowledged: the body is not a result, {\"result\":…}: " + Json.errorMessage(e));
+    private static @Nullable EncodedMessage removeResult(Map<String, byte[]> members) throws IOException {
+        if (members.containsKey("result") && Arrays.equals(members.get("resultBase64"), EMPTY_STRING)) {
+            members.remove(
+                    "resultBase64"); // some encoders write an unset field like this, and it would replace the result
         }
+        boolean present = members.containsKey("result") || members.containsKey("resultBase64");
+        EncodedMessage result = present ? message(members, "result") : null;
+        members.remove("contentType");
+        for (String field : members.keySet()) {
+            if (!field.equals("sends")) {
+                throw new IOException(Uri.abbreviate(field) + " is not a field of an ack");
+            }
+        }
+        return result;
     }
 
     /**
