@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * deleted, and so can {@link State#TAKEN}, because a message that reached no consumer is returned. The other final states
  * change only to {@link State#UNKNOWN}.
  *
- * <p>Jackson writes it as an object with {@code id}, {@code state} in lower case and, where they apply, {@code result} (JSON or
- * text, otherwise {@code resultBase64}), {@code error}, {@code movedTo} and {@code movedId}. So a web controller can return it.
+ * <p>Jackson writes it with the fields of the HTTP API, so a web controller can return it: {@code state} in lower case and, where
+ * they apply, {@code id}, {@code error}, {@code movedTo}, {@code movedId}, {@code contentType} and {@code result} (JSON or text,
+ * otherwise {@code resultBase64}). Ids are strings.
  *
  * @since 0.5.0
  */

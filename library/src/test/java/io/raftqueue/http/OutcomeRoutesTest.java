@@ -3,6 +3,8 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.Metric;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Outcomes over HTTP and in the metrics, on a real node. In JSON, an apostrophe stands for a quotation mark. */
 @Timeout(120)
@@ -101,6 +104,10 @@ class OutcomeRoutesTest {
             {'result': {'n': 1.0}}                      | 204 | ,'contentType':'application/json','result':{'n':1.0}
             {'result':'é','contentType':'text/plain'}   | 204 | ,'contentType':'text/plain','result':'é'
             {'resultBase64':'/wA=','result':null}       | 204 | ,'contentType':'application/octet-stream','resultBase64':'/wA='
+            {'result':5,'resultBase64':''}              | 204 | ,'contentType':'application/json','result':5
+            {'resultBase64':''}                         | 204 | ,'contentType':'application/octet-stream','resultBase64':''
+            {'sends':[],'contentType':null}             | 200 | ``
+            {'sends':null}                              | 204 | ``
             {'result':false,'sends':null}               | 204 | ,'contentType':'application/json','result':false
             {'result':0,'sends':[]}                     | 200 | ,'contentType':'application/json','result':0
             {'result':null,'contentType':'text/plain'}  | 204 | ``
@@ -142,6 +149,68 @@ class OutcomeRoutesTest {
         assertThat(outcome(""))
                 .isEqualTo(
                         state("taken", ",'movedTo':'" + name + "-next','movedId':'" + ids.replaceAll("\\D", "") + "'"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"result=42", "42", "{'url':'x'}", "{'result':NaN}", "{'result':1,'result':2}"})
+    void aResultInAnotherFormIsRefusedWithTheRightOne(String body) throws IOException {
+        RawHttp.RawResponse refusal = request(leaseForAck(), body);
+
+        assertThat(refusal.status()).isEqualTo(400);
+        assertThat(refusal.text()).contains("nothing was acknowledged", "{\\\"result\\\":");
+        assertThat(outcome("")).isEqualTo(state("leased", ""));
+    }
+
+    @Test
+    void theAckOfABatchRefusesResultsAndCanSayThatNothingWasProcessed() throws IOException {
+        String ack = "POST " + path + "/deliveries:ack";
+        String receipt = "'" + jobs.leaseAsync(WAIT).join().receipt() + "'";
+        String receipts = "'receipts':[" + receipt + "]";
+        for (String body : List.of(
+                "{" + receipts + ",'result':1}",
+                "{'results':[1]," + receipts + "}",
+                "{'receipts':[{'receipt':" + receipt + ",'result':1}]}")) {
+            assertThat(request(ack, body).text()).contains("\"status\":400", "a result needs an ack of its own");
+        }
+        assertThat(request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead").status())
+                .isEqualTo(400);
+        assertThat(outcome("")).isEqualTo(state("leased", ""));
+
+        text(request(ack, "{" + receipts + "}", UNPROCESSED));
+        assertThat(outcome("")).isEqualTo(state("taken", ""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{}",
+                "{'result':{'price':9.90,'n':[null,12345678901234567890]}}",
+                "{'result':'é','contentType':'text/csv'}",
+                "{'resultBase64':'6Q==','contentType':'text/plain; charset=iso-8859-1'}",
+                "{'resultBase64':'/w==','contentType':'text/plain'}",
+                "{'resultBase64':'MSw=','contentType':'application/json'}",
+                "{'resultBase64':'bnVsbA==','contentType':'application/problem+json'}",
+                "{'result':'<a/>','contentType':'application/xml'}"
+            })
+    void jacksonWritesAResultAsTheRouteDoes(String body) throws IOException {
+        request(leaseForAck(), body);
+
+        assertThat(byJackson(jobs.outcome(id))).startsWith("{'state':'done'").isEqualTo(outcome(""));
+    }
+
+    @Test
+    void jacksonWritesOtherOutcomesAsTheRouteDoes() throws IOException {
+        assertThat(byJackson(jobs.outcomeByKey("other")))
+                .isEqualTo(text(request("GET " + path + "/messages:outcome?key=other", "")));
+        request(leaseForAck(), "{'sends':[{'queue':'" + name + "-next','payload':1}]}", UNPROCESSED);
+        assertThat(byJackson(jobs.outcome(id))).contains("movedId").isEqualTo(outcome(""));
+        id = jobs.send("job");
+        jobs.leaseAsync(WAIT).join().reject("no customer");
+        assertThat(byJackson(jobs.outcome(id))).contains("no customer").isEqualTo(outcome(""));
+    }
+
+    private static String byJackson(MessageOutcome outcome) throws IOException {
+        return new ObjectMapper().writeValueAsString(outcome).replace('"', '\'');
     }
 
     @Test

@@ -12,6 +12,9 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.spi.ResultCodecs;
+import io.raftqueue.internal.text.ContentTypes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -119,22 +122,13 @@ record ReportedOutcome(
         return stored.movedId();
     }
 
-    /** What Jackson 2 and 3 write, for example when a controller returns this outcome. */
+    /** What Jackson 2 and 3 write, for example when a controller returns this outcome: the fields of the HTTP API. */
     @JsonValue
     Map<String, Object> toJson() {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("id", id());
         json.put("state", state.name().toLowerCase(Locale.ROOT));
-        if (state == State.DONE && body != null) {
-            try {
-                json.put(
-                        "result",
-                        isJson()
-                                ? ANY_JSON.readValue(body.payload())
-                                : PayloadCodec.string().decode(FetchedMessage.encoded(id(), body)));
-            } catch (Exception neitherJsonNorText) {
-                json.put("resultBase64", Base64.getEncoder().encodeToString(body.payload()));
-            }
+        if (id() != 0) {
+            json.put("id", Long.toString(id()));
         }
         String error = error();
         if (error != null) {
@@ -143,9 +137,34 @@ record ReportedOutcome(
         String movedTo = movedTo();
         if (movedTo != null) {
             json.put("movedTo", movedTo);
-            json.put("movedId", movedId());
+            json.put("movedId", Long.toString(movedId()));
+        }
+        if (state == State.DONE && body != null) {
+            json.put("contentType", body.contentType());
+            if (!embed(body, json)) {
+                json.put("resultBase64", Base64.getEncoder().encodeToString(body.payload()));
+            }
         }
         return json;
+    }
+
+    /** Adds a result that is JSON or text. Returns false for any other, also if it is not what its content type says. */
+    private static boolean embed(MessageBody result, Map<String, Object> json) {
+        try {
+            if (ContentTypes.isJson(result.contentType())) {
+                json.put("result", ANY_JSON.readValue(result.payload()));
+            } else if (ContentTypes.isUtf8Text(result.contentType())) {
+                json.put(
+                        "result",
+                        StandardCharsets.UTF_8
+                                .newDecoder()
+                                .decode(ByteBuffer.wrap(result.payload()))
+                                .toString());
+            }
+            return json.containsKey("result");
+        } catch (IOException | NumberFormatException malformed) {
+            return false;
+        }
     }
 
     @Override

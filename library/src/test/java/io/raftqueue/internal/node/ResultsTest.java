@@ -71,12 +71,12 @@ class ResultsTest {
         assertThat(done)
                 .map(new ObjectMapper()::writeValueAsString)
                 .containsExactly(
-                        "{\"id\":1,\"state\":\"done\",\"result\":{\"price\":9.90}}",
-                        "{\"id\":2,\"state\":\"done\",\"result\":\"42\"}",
-                        "{\"id\":3,\"state\":\"done\",\"resultBase64\":\"AQI=\"}",
-                        "{\"id\":4,\"state\":\"done\",\"resultBase64\":\"MSw=\"}");
+                        "{\"state\":\"done\",\"id\":\"1\",\"contentType\":\"application/json\",\"result\":{\"price\":9.90}}",
+                        "{\"state\":\"done\",\"id\":\"2\",\"contentType\":\"text/plain; charset=utf-8\",\"result\":\"42\"}",
+                        "{\"state\":\"done\",\"id\":\"3\",\"contentType\":\"application/octet-stream\",\"resultBase64\":\"AQI=\"}",
+                        "{\"state\":\"done\",\"id\":\"4\",\"contentType\":\"application/json\",\"resultBase64\":\"MSw=\"}");
         assertThat(new ObjectMapper().writeValueAsString(queue.outcome(rejected)))
-                .isEqualTo("{\"id\":5,\"state\":\"dead\",\"error\":\"no such customer\"}");
+                .isEqualTo("{\"state\":\"dead\",\"id\":\"5\",\"error\":\"no such customer\"}");
     }
 
     @Test

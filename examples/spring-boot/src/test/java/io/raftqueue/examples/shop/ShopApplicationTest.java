@@ -94,11 +94,14 @@ class ShopApplicationTest {
     void aQuoteIsServedByTheIdOfItsJob() throws Exception {
         String id = request("/quotes", "{\"id\":\"A-2\",\"cents\":990}").body();
 
-        await().untilAsserted(() -> assertThat(
-                        request("/quotes/" + id, null).body().replaceAll("\\d{4}-\\d\\d-\\d\\d", "DATE"))
-                .isEqualTo("{\"id\":" + id
-                        + ",\"state\":\"done\",\"result\":{\"totalCents\":1480,\"validUntil\":\"DATE\"}}"));
-        assertThat(request("/quotes/999", null).body()).isEqualTo("{\"id\":999,\"state\":\"unknown\"}");
+        await().untilAsserted(
+                        () -> assertThat(request("/quotes/" + id, null)
+                                        .body()
+                                        .replaceAll("\\d{4}-\\d\\d-\\d\\d", "DATE"))
+                                .isEqualTo(
+                                        "{\"state\":\"done\",\"id\":\"" + id
+                                                + "\",\"contentType\":\"application/json\",\"result\":{\"totalCents\":1480,\"validUntil\":\"DATE\"}}"));
+        assertThat(request("/quotes/999", null).body()).isEqualTo("{\"state\":\"unknown\",\"id\":\"999\"}");
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.text.ContentTypes;
 import io.raftqueue.internal.text.MessageSizes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
@@ -42,7 +42,7 @@ public final class MessageJson {
             if (isJson(contentType) && Json.isReadable(payload)) {
                 return JSON;
             }
-            return isText(contentType) && Json.isUtf8(payload) ? TEXT : BYTES;
+            return ContentTypes.isUtf8Text(contentType) && Json.isUtf8(payload) ? TEXT : BYTES;
         }
     }
 
@@ -125,22 +125,7 @@ public final class MessageJson {
     }
 
     public static boolean isJson(String contentType) {
-        String type = withoutParameters(contentType);
-        return type.equals(Response.JSON) || type.endsWith("+json");
-    }
-
-    private static boolean isText(String contentType) {
-        // Text in other charsets is shown as Base64.
-        String lower = contentType.toLowerCase(Locale.ROOT);
-        return lower.startsWith("text/")
-                && (!lower.contains("charset=") || lower.contains("utf-8") || lower.contains("us-ascii"));
-    }
-
-    private static String withoutParameters(String contentType) {
-        int semicolon = contentType.indexOf(';');
-        return (semicolon < 0 ? contentType : contentType.substring(0, semicolon))
-                .trim()
-                .toLowerCase(Locale.ROOT);
+        return ContentTypes.isJson(contentType);
     }
 
     /**
@@ -149,8 +134,8 @@ public final class MessageJson {
      */
     public static String contentType(@Nullable String declared, byte[] body) {
         if (declared != null
-                && !withoutParameters(declared).equals(FORM)
-                && !withoutParameters(declared).endsWith("/*")) {
+                && !ContentTypes.withoutParameters(declared).equals(FORM)
+                && !ContentTypes.withoutParameters(declared).endsWith("/*")) {
             return declared;
         }
         if (Json.isJson(body)) {
