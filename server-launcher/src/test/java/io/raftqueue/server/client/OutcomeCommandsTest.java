@@ -106,6 +106,21 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
                 .contains("is now message " + target.browse(1).get(0).id() + " of queue " + target.name());
     }
 
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aResultThatAProxyRefusesDoesNotLeaveItsMessageDone() {
+        queue.changeSettings(Map.of("keepOutcomes", "1h"));
+        onEveryRequest(request -> request.startsWith("POST /client")
+                ? proxyResponse(404, "")
+                : request.contains("resultBase64") ? proxyResponse(400, "") : forward(request));
+        long id = queue.send("job");
+
+        CommandRun run = run("work", name, "--result", "--until-empty", "--", "cat");
+
+        assertThat(queue.outcome(id).state()).as(run.err()).isEqualTo(MessageOutcome.State.DEAD);
+        assertThat(queue.outcome(id).error()).contains("its result was refused", "400");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @DisabledOnOs(OS.WINDOWS)

@@ -215,6 +215,9 @@ final class LegacyQueueClient implements QueueClient {
             NodeClient.Response response = ack.execute();
             if (response.status() == 413) {
                 settlement = Verdict.resultTooLarge(CommandFailure.oneLine(ack.toFailure(response)));
+            } else if (response.status() == 400 && response.problem() == null) { // from a proxy
+                settlement = Settlement.reject("the command succeeded, but its result was refused: "
+                        + CommandFailure.oneLine(ack.toFailure(response)));
             } else if (response.status() != 400) { // otherwise the node keeps no outcomes, and gets a plain ack
                 boolean unused = settled(ack, response);
                 return;
