@@ -8,7 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the outcomes of messages, on a member or through a client. Thread-safe. Callbacks must not block. */
 public interface OutcomeSource {
-    /** @param body the result or the error text, if the outcome has one */
+    /**
+     * An outcome with its content.
+     *
+     * @param body the result or the error text, if the outcome has one
+     */
     record Report(StoredOutcome outcome, @Nullable MessageBody body) {}
 
     /** Reads an outcome linearizably. */

@@ -8,7 +8,11 @@ import org.jspecify.annotations.Nullable;
 public final class TopicRefusals {
     private TopicRefusals() {}
 
-    /** @param topic the queue that was sent or subscribed to; null if it is not known */
+    /**
+     * Returns the message of the exception.
+     *
+     * @param topic the queue that was sent or subscribed to; null if it is not known
+     */
     public static String describe(@Nullable String topic, Result.Refused refused) {
         String other = Objects.requireNonNull(refused.queue());
         String subscriber =

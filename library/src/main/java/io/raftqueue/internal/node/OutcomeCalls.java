@@ -53,6 +53,7 @@ final class OutcomeCalls {
         return ReportedOutcome.of(queue.name(), report, node.backend.formatLevel(), queue.payloads.resultCodecs());
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // calls are compared by identity
     private CompletableFuture<Report> start(
             ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Duration wait) {
         long end = node.deadline(wait);

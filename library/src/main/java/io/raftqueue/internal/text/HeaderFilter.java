@@ -29,7 +29,11 @@ public record HeaderFilter(List<Term> terms) {
         ABSENT
     }
 
-    /** @param value empty for {@link Match#ABSENT}; an empty prefix matches every message that has the header */
+    /**
+     * One way in which a header may match.
+     *
+     * @param value empty for {@link Match#ABSENT}; an empty prefix matches every message that has the header
+     */
     public record Term(String header, Match match, String value) {
         public Term {
             if (header.isEmpty()) {

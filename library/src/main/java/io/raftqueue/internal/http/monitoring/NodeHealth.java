@@ -187,7 +187,7 @@ final class NodeHealth {
             add(
                     "backlog-exceeds-disk",
                     false,
-                    "The queues hold " + mebibytes(bytes) + ", more than the " + mebibytes(capacity)
+                    "The queues hold " + mebibytes((double) bytes) + ", more than the " + mebibytes(capacity)
                             + " that the disk of " + status.id() + " could hold",
                     "A backup, and a node that catches up from a snapshot, need a copy for each subscriber of a topic."
                             + " Consume or purge the largest queues, or enlarge the disks.");

@@ -24,7 +24,11 @@ public final class DropMonitor {
 
     private boolean wasReady;
 
-    /** @param changed at least the queues that changed since the previous call */
+    /**
+     * Reports the subscribers that have started or stopped dropping.
+     *
+     * @param changed at least the queues that changed since the previous call
+     */
     public void check(boolean ready, List<ReplicatedQueueStats> changed, long now) {
         boolean live = wasReady && ready; // a node that is catching up replays old drops
         wasReady = ready;
