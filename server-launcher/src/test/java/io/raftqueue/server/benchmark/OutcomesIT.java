@@ -21,9 +21,6 @@ import io.raftqueue.simulation.ReverseProxy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -256,34 +253,28 @@ final class OutcomesIT {
     /** Each connection takes two of a proxy's file descriptors, so two proxies share them. */
     @Test
     void httpCallersWaitThroughAProxy() throws Exception {
-        HttpClient http =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         try (ReverseProxy even = proxy();
                 ReverseProxy odd = proxy()) {
             measureWaits(
                     "over HTTP",
-                    id -> longPoll(
-                            http,
-                            URI.create((id % 2 == 0 ? even : odd).address() + "/queues/jobs/messages/" + id
-                                    + "/outcome?wait=20s")));
+                    id -> longPoll(URI.create((id % 2 == 0 ? even : odd).address() + "/queues/jobs/messages/" + id
+                            + "/outcome?wait=45s")));
         }
     }
 
-    private static CompletableFuture<Long> longPoll(HttpClient http, URI uri) {
-        return http.sendAsync(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-                .thenCompose(response -> {
-                    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
-                    try {
-                        JsonNode outcome = JSON.readTree(response.body());
-                        return List.of("ready", "leased")
-                                        .contains(outcome.path("state").asText())
-                                ? longPoll(http, uri)
-                                : CompletableFuture.completedFuture(
-                                        outcome.path("result").asLong());
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                });
+    private static CompletableFuture<Long> longPoll(URI uri) {
+        return LongPolls.get(uri).thenCompose(response -> {
+            assertThat(response).startsWith("HTTP/1.1 200");
+            try {
+                JsonNode outcome = JSON.readTree(response.substring(response.indexOf('{')));
+                return List.of("ready", "leased").contains(outcome.path("state").asText())
+                        ? longPoll(uri)
+                        : CompletableFuture.completedFuture(
+                                outcome.path("result").asLong());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     private ReverseProxy proxy() {
