@@ -262,7 +262,10 @@ public final class HeapCapacity implements AutoCloseable {
         long addedBytes = growth.bytes();
         for (String tenant : fullTenants(queue, largest, addedBytes, limit)) {
             if (growth.tenants(queue).contains(tenant)) {
-                rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(addedBytes, nanoTime.getAsLong()));
+                // With the requests in flight, or the tenant would be reported only while they are.
+                rejectedTenants.put(
+                        new Tenant(queue, tenant),
+                        new RejectedSend(addedBytes + inFlight.used(), nanoTime.getAsLong()));
                 return new OverloadedException("not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
                         + " " + TenantText.HEAP_SHARE_USED + " in this node's heap: queue " + queue + " takes "
