@@ -10,7 +10,6 @@ import java.nio.channels.AsynchronousSocketChannel;
 import java.nio.channels.CompletionHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Sends a GET on a connection of its own. The JDK's client visits all connections for each event, and is too slow for 10,000. */
@@ -35,7 +34,7 @@ final class LongPolls {
                     new InetSocketAddress(uri.getHost(), uri.getPort()),
                     null,
                     poll.then(connected -> poll.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8)))));
-            return poll.response.whenComplete(poll.close());
+            return poll.response.whenComplete((text, failure) -> poll.close());
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -62,14 +61,12 @@ final class LongPolls {
         }));
     }
 
-    private BiConsumer<String, Throwable> close() {
-        return (text, failure) -> {
-            try {
-                channel.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        };
+    private void close() {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private <T> CompletionHandler<T, Void> then(Consumer<T> next) {
