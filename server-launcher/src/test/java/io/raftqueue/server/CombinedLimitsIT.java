@@ -39,7 +39,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class CombinedLimitsIT {
     private static final int SECONDS = Integer.getInteger("limits.seconds", 110);
     private static final int BATCH_SIZE = 20_000;
-    private static final int MAX_KEYS = 1_200_000;
     private static final int MAX_LEASED = 100_000;
     private static final int EXACT_QUEUES = 200;
     private static final int WAITING = 500;
@@ -71,11 +70,10 @@ class CombinedLimitsIT {
         ExecutorService threads = Executors.newCachedThreadPool();
         Map<String, Future<String>> growing = new LinkedHashMap<>();
         growing.put("small messages in queues with maxBytes", threads.submit(this::fillExactQueues));
-        growing.put(
-                "keys", threads.submit(() -> fill("keys", MAX_KEYS, i -> "{\"payload\":1,\"key\":\"k" + i + "\"}")));
-        growing.put("groups", threads.submit(() -> fill("groups", 0, i -> "{\"payload\":1,\"group\":\"g" + i + "\"}")));
-        growing.put("delayed", threads.submit(() -> fill("delayed", 0, i -> "{\"payload\":1,\"delay\":\"300d\"}")));
-        growing.put("dead letters", threads.submit(() -> fill("dead", 0, i -> "{\"payload\":1}")));
+        growing.put("keys", threads.submit(() -> fill("keys", i -> "{\"payload\":1,\"key\":\"k" + i + "\"}")));
+        growing.put("groups", threads.submit(() -> fill("groups", i -> "{\"payload\":1,\"group\":\"g" + i + "\"}")));
+        growing.put("delayed", threads.submit(() -> fill("delayed", i -> "{\"payload\":1,\"delay\":\"300d\"}")));
+        growing.put("dead letters", threads.submit(() -> fill("dead", i -> "{\"payload\":1}")));
         growing.put("leases", threads.submit(this::lease));
         for (Map.Entry<String, Future<String>> kind : growing.entrySet()) {
             System.out.println(kind.getKey() + ": " + kind.getValue().get());
@@ -161,12 +159,9 @@ class CombinedLimitsIT {
     }
 
     /** Sends until the node rejects a batch with an explanation. */
-    private String fill(String queue, int limit, IntFunction<String> message) throws Exception {
+    private String fill(String queue, IntFunction<String> message) throws Exception {
         int sent = 0;
         for (; System.nanoTime() < end; sent += BATCH_SIZE) {
-            if (limit > 0 && sent >= limit) {
-                return sent + " of " + limit;
-            }
             var batch = new ArrayList<String>(BATCH_SIZE);
             for (int i = sent; i < sent + BATCH_SIZE; i++) {
                 batch.add(message.apply(i));

@@ -8,7 +8,7 @@ package io.raftqueue.internal.heap;
  * must fit into the remaining quarter together: {@code MemoryLimitsTest} adds them up. A buffer accepts one item that is
  * larger than its limit, or that item would never pass.
  *
- * <p>Limits of the replicated state, such as the number of idempotency keys or of settled deliveries, are not
+ * <p>Limits of the replicated state, such as the number of settled deliveries, are not
  * here: they must be equal on all members. The heap that this state uses counts toward {@link #stateForSends}.
  *
  * @param heap the maximum heap size

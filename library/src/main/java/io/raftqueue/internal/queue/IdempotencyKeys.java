@@ -20,10 +20,13 @@ import org.jspecify.annotations.Nullable;
  * are never evicted early: when there are too many, new ones are rejected.
  */
 final class IdempotencyKeys {
-    /** The number of keys that any queue may fill. They take about 50 MB. */
-    static final int MAX_KEYS = 1_200_000;
+    /** The number of keys that any queue may fill. They take 1.4 GB of a snapshot, and need a heap of more than 5 GB. */
+    static final int MAX_KEYS = 40_000_000;
 
-    /** From level 8 on, the keys above {@link #MAX_KEYS} that only queues with few keys may use. */
+    /** The same without {@link Rule#KEYS_FOLLOW_HEAP}. */
+    static final int MAX_KEYS_BEFORE_LEVEL_9 = 1_200_000;
+
+    /** From level 8 on, the keys above the maximum that only queues with few keys may use. */
     static final int RESERVE = 200_000;
 
     /** A queue may use the reserve while it has at most this many times as many keys as remain. */
@@ -150,8 +153,12 @@ final class IdempotencyKeys {
 
     /** Whether any queue may add {@code more} keys, after evicting expired ones as needed. */
     boolean hasCapacityFor(int more, long time) {
-        evict(size + more - MAX_KEYS, time);
-        return size + more <= MAX_KEYS;
+        evict(size + more - maxKeys(queues), time);
+        return size + more <= maxKeys(queues);
+    }
+
+    private static int maxKeys(Queues queues) {
+        return queues.rules().has(Rule.KEYS_FOLLOW_HEAP) ? MAX_KEYS : MAX_KEYS_BEFORE_LEVEL_9;
     }
 
     /**
@@ -163,7 +170,7 @@ final class IdempotencyKeys {
      */
     boolean hasReserveFor(@Nullable QueueData queue, int own, int all) {
         QueueKeys keys = queue == null ? null : byQueue.get(queue.uid());
-        long remaining = (long) MAX_KEYS + RESERVE - size - all;
+        long remaining = (long) maxKeys(queues) + RESERVE - size - all;
         return queues.rules().has(Rule.ISOLATES_QUEUES)
                 && (keys == null ? 0 : keys.table.size()) + own <= RESERVE_FACTOR * remaining;
     }
@@ -270,9 +277,9 @@ final class IdempotencyKeys {
      * @param version the snapshot version
      */
     static IdempotencyKeys read(WireReader in, Queues queues, int version) {
-        int max = MAX_KEYS + (queues.rules().has(Rule.ISOLATES_QUEUES) ? RESERVE : 0);
+        int max = maxKeys(queues) + (queues.rules().has(Rule.ISOLATES_QUEUES) ? RESERVE : 0);
         IdempotencyKeys all = new IdempotencyKeys(queues);
-        all.legacyKeys = KeyTable.read(in, 0, MAX_KEYS);
+        all.legacyKeys = KeyTable.read(in, 0, MAX_KEYS_BEFORE_LEVEL_9);
         all.size = all.legacyKeys.size();
         int count = version > 2 ? in.getCount(0, Integer.MAX_VALUE, 28, "number of queues with keys") : 0;
         long previous = 0;

@@ -87,7 +87,9 @@ enum Rule {
     DELAYS_RELEASES(CommandCodec.LEVEL_9),
 
     /** A queue records whether it has ever leased a message. */
-    RECORDS_FIRST_LEASE(CommandCodec.LEVEL_9);
+    RECORDS_FIRST_LEASE(CommandCodec.LEVEL_9),
+    /** The state accepts as many idempotency keys as a snapshot can hold. Each node admits only those that fit its heap. */
+    KEYS_FOLLOW_HEAP(CommandCodec.LEVEL_9);
 
     /** The lowest level at which the rule holds. */
     final int level;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
@@ -26,9 +27,10 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** More than a million idempotency keys are retained at once, in bounded memory. */
+/** Millions of idempotency keys are retained at once. The limit is reached at level 8, where it is lower. */
 @Tag("deterministic")
 class IdempotencyKeyCapacityTest {
+    private static final int OLD_LIMIT = IdempotencyKeys.MAX_KEYS_BEFORE_LEVEL_9;
     private static final long MEMORY = 64 << 20;
 
     private static final LongSupplier ALLOCATED =
@@ -39,12 +41,12 @@ class IdempotencyKeyCapacityTest {
     @Test
     @Tag("campaign")
     void overAMillionKeysAreRetainedWithoutEarlyEviction() {
-        queues.upgradeTo(CommandCodec.LEVEL);
+        queues.upgradeTo(CommandCodec.LEVEL_8);
         QueueData queue = queues.create("orders", 0, new UUID(1, 1));
         IdempotencyKeys keys = new IdempotencyKeys(queues);
         boolean hasCapacity = true;
         long maxAllocated = 0;
-        for (int i = 0; i < IdempotencyKeys.MAX_KEYS; i++) {
+        for (int i = 0; i < OLD_LIMIT; i++) {
             long before = ALLOCATED.getAsLong();
             hasCapacity &= keys.hasCapacityFor(1, 0);
             keys.add(queue, "key " + i, 7, i + 1, i % 10);
@@ -55,9 +57,9 @@ class IdempotencyKeyCapacityTest {
                 .as("peak allocation per key: copying megabytes would stall all other commands")
                 .isLessThan(200_000);
         assertThat(hasCapacity).as("capacity for every key").isTrue();
-        assertThat(IdempotencyKeys.MAX_KEYS).isGreaterThan(1_000_000);
+        assertThat(OLD_LIMIT).isGreaterThan(1_000_000);
         assertThat(keys.hasCapacityFor(1, 599_999)).isFalse();
-        for (int i = 0; i < IdempotencyKeys.MAX_KEYS; i += 1_000) {
+        for (int i = 0; i < OLD_LIMIT; i += 1_000) {
             assertThat(keys.find(queue, "key " + i, 599_999).id()).isEqualTo(i + 1);
         }
         assertThat(keys.find(queue, "another", 599_999)).isNull();
@@ -65,11 +67,10 @@ class IdempotencyKeyCapacityTest {
         byte[] serialized = serialized(keys);
         assertThat(serialized(IdempotencyKeys.read(new WireReader("keys", serialized), queues, CommandCodec.LEVEL)))
                 .isEqualTo(serialized);
-        assertThat(keys.hasCapacityFor(IdempotencyKeys.MAX_KEYS / 10, 600_000))
+        assertThat(keys.hasCapacityFor(OLD_LIMIT / 10, 600_000))
                 .as("a tenth has expired")
                 .isTrue();
-        assertThat(keys.hasCapacityFor(IdempotencyKeys.MAX_KEYS / 10 + 1, 600_000))
-                .isFalse();
+        assertThat(keys.hasCapacityFor(OLD_LIMIT / 10 + 1, 600_000)).isFalse();
         assertThat(keys.find(queue, "key 0", 600_000)).isNull();
         assertThat(keys.find(queue, "key 1", 600_000).id()).isEqualTo(2);
     }
@@ -79,20 +80,18 @@ class IdempotencyKeyCapacityTest {
     void onlyNewKeysAreRejectedAtCapacity() {
         QueueState state = new QueueState();
         long index = 1;
-        for (int from = 0; from < IdempotencyKeys.MAX_KEYS; from += 10_000) {
+        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
             assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
         }
 
-        assertThat(send(state, index++, 599_999, IdempotencyKeys.MAX_KEYS, 1))
+        assertThat(send(state, index++, 599_999, OLD_LIMIT, 1))
                 .isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
         assertThat(send(state, index++, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
-        assertThat(send(state, index++, 599_999, -1, 1))
-                .isEqualTo(new Result.SentEach(List.of(IdempotencyKeys.MAX_KEYS + 1L)));
-        assertThat(send(state, index++, 600_000, IdempotencyKeys.MAX_KEYS, 1))
-                .isEqualTo(new Result.SentEach(List.of(IdempotencyKeys.MAX_KEYS + 2L)));
+        assertThat(send(state, index++, 599_999, -1, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 1L)));
+        assertThat(send(state, index++, 600_000, OLD_LIMIT, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 2L)));
         assertThat(send(state, index, 600_000, 7, 1))
                 .as("its window has expired")
-                .isEqualTo(new Result.SentEach(List.of(IdempotencyKeys.MAX_KEYS + 3L)));
+                .isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 3L)));
     }
 
     /** A key may be retained for a week. To free capacity sooner, an operator must change the queue that used it up. */
@@ -102,11 +101,11 @@ class IdempotencyKeyCapacityTest {
         QueueState state = new QueueState();
         long index = 1;
         configure(state, index++, "orders", 604_800_000);
-        for (int from = 0; from < IdempotencyKeys.MAX_KEYS; from += 10_000) {
+        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
             assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
         }
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
-        assertThat(send(state, index++, 1_000, IdempotencyKeys.MAX_KEYS, 1)).isEqualTo(full);
+        assertThat(send(state, index++, 1_000, OLD_LIMIT, 1)).isEqualTo(full);
 
         QueueState deleted = QueueState.restore(state.snapshot());
         apply(deleted, index, 1_000, new Command.DeleteQueue("orders"));
@@ -119,7 +118,7 @@ class IdempotencyKeyCapacityTest {
         assertThat(send(state, index++, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
         assertThat(send(state, index, 1_000, 7, 1))
                 .as("an existing key expires with the shorter window")
-                .isEqualTo(new Result.SentEach(List.of(IdempotencyKeys.MAX_KEYS + 1L)));
+                .isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 1L)));
     }
 
     @Test
@@ -127,11 +126,11 @@ class IdempotencyKeyCapacityTest {
     void queueThatFillsTheKeysLeavesAReserveToOthers() {
         QueueState state = new QueueState();
         long index = 1;
-        for (int from = 0; from < IdempotencyKeys.MAX_KEYS; from += 10_000) {
+        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
             send(state, index++, 0, from, 10_000);
         }
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
-        assertThat(send(state, index++, 0, IdempotencyKeys.MAX_KEYS, 1)).isEqualTo(full);
+        assertThat(send(state, index++, 0, OLD_LIMIT, 1)).isEqualTo(full);
 
         for (int from = 0; from < 160_000; from += 10_000) {
             assertThat(send(state, index++, "mails", 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
@@ -139,6 +138,28 @@ class IdempotencyKeyCapacityTest {
         assertThat(send(state, index++, "mails", 0, 160_000, 1)).isEqualTo(full);
         assertThat(send(state, index, "invoices", 0, 0, 10_000)).isInstanceOf(Result.SentEach.class);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
+    }
+
+    @Test
+    @Tag("campaign")
+    void level9AcceptsMoreKeysAndKeepsThemInSnapshots() {
+        QueueState state = new QueueState();
+        long index = 1;
+        int from = 0;
+        for (; from < OLD_LIMIT; from += 10_000) {
+            send(state, index++, 0, from, 10_000);
+        }
+        assertThat(send(state, index++, 0, from, 1)).isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
+
+        var upgrade = new CommandBatch(new UUID(1, 1), 1, index, List.of(new DeliveryCommand.PassTime("orders")));
+        state.apply(index++, 0, upgrade, Changes.NONE);
+        for (; from <= OLD_LIMIT + IdempotencyKeys.RESERVE; from += 10_000) {
+            assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
+        }
+
+        QueueState restored = QueueState.restore(state.snapshot());
+        assertThat(send(restored, index++, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
+        assertThat(send(restored, index, 599_999, from - 1, 1)).isEqualTo(new Result.SentEach(List.of((long) from)));
     }
 
     /** Keys are untrusted input, and an attacker can search for keys whose hashes share a prefix. */
@@ -187,7 +208,8 @@ class IdempotencyKeyCapacityTest {
     }
 
     private static Result apply(QueueState state, long index, long time, Command command) {
-        var batch = new CommandBatch(new UUID(1, 1), 1, index, List.of(command));
+        var batch = new CommandBatch(
+                Math.max(CommandCodec.LEVEL_8, state.level()), new UUID(1, 1), 1, index, List.of(command));
         return ((Outcome.Applied) state.apply(index, time, batch, Changes.NONE))
                 .results()
                 .get(0);
