@@ -22,6 +22,7 @@ import java.util.random.RandomGenerator;
  * @param fsyncs calls fsync on the log, and never waits for other disk work
  * @param encodings hashes the state, and never waits for the disk
  * @param raftThread schedules a task on the Raft thread
+ * @param inlineBatch likewise, but the calling thread runs the batch itself if the Raft thread is idle
  * @param nanoTime this machine's monotonic clock
  * @param wallMillis this machine's wall clock, in milliseconds
  * @param heap shared by all nodes of this JVM
@@ -37,6 +38,7 @@ public record Environment(
         Executor fsyncs,
         Executor encodings,
         Consumer<Runnable> raftThread,
+        Consumer<Runnable> inlineBatch,
         RandomGenerator random,
         Supplier<UUID> uuids,
         LongSupplier nanoTime,

@@ -40,7 +40,7 @@ final class LogSync {
                 fsync();
                 inFlight = false;
                 if (awaited) {
-                    core.env.raftThread().accept(this::onDurable);
+                    core.env.inlineBatch().accept(this::onDurable);
                 }
             });
         } else {

@@ -362,8 +362,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         if (hasBacklog() || consensus.awaitsFlush()) { // applying proposes the batches that were waiting for it
             return 0;
         }
-        long busy = session.busyNanos(now);
-        return Math.min(session.lingerNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
+        long check = session.checkNanos(now);
+        return Math.min(session.lingerNanos(now), check == 0 ? Long.MAX_VALUE : check);
     }
 
     @Override

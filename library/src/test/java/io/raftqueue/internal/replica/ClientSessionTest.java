@@ -148,12 +148,13 @@ class ClientSessionTest {
 
     @Test
     void smallBatchLingersBrieflyWhileLargerOneIsInFlight() {
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 12; i++) {
             send("first" + i, SECOND);
         }
         session.pump(0);
-        send("a", SECOND);
-        send("b", SECOND);
+        for (int i = 0; i < 11; i++) {
+            send("second" + i, SECOND);
+        }
         session.pump(MILLI / 4);
         assertThat(serials()).containsExactly(1L);
         assertThat(session.lingerNanos(MILLI / 4)).isEqualTo(2 * MILLI - MILLI / 4);

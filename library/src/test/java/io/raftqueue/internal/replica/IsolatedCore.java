@@ -85,6 +85,7 @@ public final class IsolatedCore {
                 Runnable::run,
                 Runnable::run,
                 raftTasks::add,
+                raftTasks::add,
                 new SplittableRandom(1),
                 () -> CLUSTER,
                 () -> now,

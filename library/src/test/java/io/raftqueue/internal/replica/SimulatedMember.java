@@ -164,6 +164,7 @@ final class SimulatedMember extends NoOpEvents {
                         nodes.asyncFsync ? this::force : Runnable::run,
                         encodings::add,
                         raftTasks::add,
+                        raftTasks::add,
                         new SplittableRandom(nodes.random.nextLong()),
                         uuids,
                         this::nanoTime,

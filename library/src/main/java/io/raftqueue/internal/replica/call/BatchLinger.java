@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
 final class BatchLinger {
     private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+    /** Fewer commands than this gain less from sharing entries than they lose by waiting. A delivery takes up to four. */
+    private static final int MIN_CONCURRENCY = 12;
+
     private long sentAt;
     private long respondedAt;
 
@@ -41,10 +44,12 @@ final class BatchLinger {
     /**
      * Returns how long these commands wait for more; 0 to send them now. The first batch waits for half of the observed
      * concurrency, and later ones until they are as large as those in flight. So one half is being written while the
-     * other half resubmits. Up to three callers never wait for each other.
+     * other half resubmits. A few callers never wait for each other.
      */
     long nanos(int waiting, int batchesInFlight, int commandsInFlight, long now) {
-        if (batchesInFlight == 0) {
+        if (Math.max(concurrency, waiting + commandsInFlight) < MIN_CONCURRENCY) {
+            return 0;
+        } else if (batchesInFlight == 0) {
             return waiting >= concurrency / 2 ? 0 : remainingWindow(now);
         }
         return waiting * batchesInFlight >= commandsInFlight ? 0 : Math.max(0, MAX_LINGER_NANOS - (now - sentAt));
@@ -53,6 +58,14 @@ final class BatchLinger {
     /** Returns the time within which another batch is expected, or 0 if none is. */
     long busyNanos(long now) {
         return busy ? remainingWindow(now) : 0;
+    }
+
+    /**
+     * Returns how long the Raft thread may sleep if no further batch comes, or 0 if none is expected. It is the same
+     * before and after a response, so the thread that delivers one need not wake the Raft thread to move its timer.
+     */
+    long checkNanos(boolean inFlight, long now) {
+        return busy && (inFlight || remainingWindow(now) > 0) ? MAX_LINGER_NANOS : 0;
     }
 
     private long remainingWindow(long now) {

@@ -60,8 +60,8 @@ public final class ClientSession {
     private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
     private static final int NONCE_BITS = 16;
-    /** Completing a few callers costs less than handing them to another thread. */
-    private static final int COMPLETE_INLINE = 2;
+    /** Completing a few callers costs less than handing them to another thread. A send with a lease has three. */
+    private static final int COMPLETE_INLINE = 4;
 
     /** A call that submits a command. */
     public static final class Submission extends OpenCall<Result> {
@@ -266,6 +266,11 @@ public final class ClientSession {
     /** Returns the time within which another batch is expected, or 0 if none is. */
     public long busyNanos(long now) {
         return linger.busyNanos(now);
+    }
+
+    /** See {@link BatchLinger#checkNanos}. */
+    public long checkNanos(long now) {
+        return linger.checkNanos(!inFlight.isEmpty(), now);
     }
 
     private int commandsInFlight() {

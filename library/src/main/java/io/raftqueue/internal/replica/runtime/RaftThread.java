@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The thread that runs a {@link BatchProcessor}. Other threads submit tasks, which it runs in batches. An exception
  * terminates it: the node has then failed, and sends nothing more.
  *
- * <p>While it is idle, a thread that has read a message may run one batch inline. That saves two thread switches per
+ * <p>While it is idle, a thread that has read a message or finished an fsync may run one batch inline. That saves two thread switches per
  * commit. Batches never overlap, so the rest of the code treats that thread as the Raft thread.
  *
  * <p>Queued peer messages are limited in bytes: above the limit the reader threads block, so that TCP applies
@@ -139,20 +139,43 @@ final class RaftThread {
             while (peerBytes > maxPeerBytes && !terminated) {
                 drained.await();
             }
-            core = idle;
-            if (core == null || !mayRunInline || failure != null || !waiting.isEmpty()) {
-                peerBytes += bytes;
-                execute(task, () -> {});
-                return;
-            }
-            idle = null;
+            core = claimOrQueue(task, bytes, mayRunInline);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return;
         } finally {
             lock.unlock();
         }
-        runInline(core, task);
+        if (core != null) {
+            runInline(core, task);
+        }
+    }
+
+    /** Like {@link #execute}, for a thread that can afford to run the batch, even if it blocks on the disk. */
+    void executeInline(Runnable task) {
+        BatchProcessor core;
+        lock.lock();
+        try {
+            core = claimOrQueue(task, 0, true);
+        } finally {
+            lock.unlock();
+        }
+        if (core != null) {
+            runInline(core, task);
+        }
+    }
+
+    /** Returns the core if the calling thread is to run the task. Otherwise queues it, and returns null. */
+    @GuardedBy("lock")
+    private @Nullable BatchProcessor claimOrQueue(Runnable task, int bytes, boolean mayRunInline) {
+        BatchProcessor core = idle;
+        if (core == null || !mayRunInline || failure != null || !waiting.isEmpty()) {
+            peerBytes += bytes;
+            execute(task, () -> {});
+            return null;
+        }
+        idle = null;
+        return core;
     }
 
     private void runInline(BatchProcessor core, Runnable task) {

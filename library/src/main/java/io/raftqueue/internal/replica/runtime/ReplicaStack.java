@@ -172,6 +172,7 @@ final class ReplicaStack {
                             .newThread(task)
                             .start(),
                     task -> raft.execute(task, () -> {}),
+                    raft::executeInline,
                     new SplittableRandom(),
                     UUID::randomUUID,
                     clock::nanoTime,

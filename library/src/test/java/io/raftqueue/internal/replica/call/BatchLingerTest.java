@@ -19,6 +19,27 @@ class BatchLingerTest {
     }
 
     @Test
+    void sendDoesNotWaitBehindAFewCommandsInFlight() {
+        linger.onSent(0);
+        assertThat(linger.nanos(1, 1, 4, MILLI)).isZero();
+        assertThat(linger.nanos(1, 1, 40, MILLI)).isEqualTo(MILLI);
+    }
+
+    @Test
+    void responseDoesNotShortenTheSleepOfTheRaftThread() {
+        linger.onSent(0);
+        linger.onResponse(1, 0, MILLI / 4);
+        assertThat(linger.checkNanos(false, MILLI / 4)).isZero();
+
+        linger.onSent(MILLI / 4);
+        long before = linger.checkNanos(true, MILLI / 4);
+        linger.onResponse(1, MILLI / 4, MILLI / 2);
+
+        assertThat(linger.checkNanos(false, MILLI / 2)).isEqualTo(before).isPositive();
+        assertThat(linger.checkNanos(false, MILLI)).isZero();
+    }
+
+    @Test
     void lingersOneRoundTripForHalfOfPreviousBatch() {
         linger.onResponse(64, 0, MILLI);
         assertThat(linger.nanos(31, 0, 0, MILLI + MILLI / 4)).isEqualTo(MILLI - MILLI / 4);

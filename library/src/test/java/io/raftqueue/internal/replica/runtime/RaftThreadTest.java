@@ -126,6 +126,21 @@ class RaftThreadTest implements BatchProcessor {
     }
 
     @Test
+    void taskOfAnotherThreadRunsInlineOnlyWhileNoBatchRuns() {
+        Thread caller = Thread.currentThread();
+        await().pollInSameThread().until(() -> {
+            var ranOn = new CompletableFuture<Thread>();
+            raft.executeInline(() -> ranOn.complete(Thread.currentThread()));
+            return ranOn.join().equals(caller);
+        });
+
+        var nested = new CompletableFuture<Thread>();
+        runInline(() -> raft.executeInline(() -> nested.complete(Thread.currentThread())));
+
+        assertThat(nested.join().getName()).isEqualTo("raftqueue-raft-node");
+    }
+
+    @Test
     void threadResumesAfterLongInlineBatch() {
         runInline(() -> await().pollDelay(Duration.ofMillis(50)).until(() -> true));
         int before = ticks.get();
