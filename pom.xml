@@ -98,6 +98,7 @@
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <playwright.version>1.64.0</playwright.version>
     <amqp-client.version>5.38.0</amqp-client.version>
+    <jnats.version>2.21.4</jnats.version>
     <axe.version>4.11.3</axe.version>
 
     <error-prone.version>2.42.0</error-prone.version>
@@ -224,6 +225,11 @@
         <groupId>com.rabbitmq</groupId>
         <artifactId>amqp-client</artifactId>
         <version>${amqp-client.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.nats</groupId>
+        <artifactId>jnats</artifactId>
+        <version>${jnats.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -211,6 +211,11 @@
           <artifactId>amqp-client</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>io.nats</groupId>
+          <artifactId>jnats</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -1,14 +1,14 @@
 package io.raftqueue.server.benchmark;
 
-import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.server.benchmark.BrokerClient.Handlers;
 import io.raftqueue.server.benchmark.BrokerClient.Order;
+import io.raftqueue.server.faults.FaultyDisk;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,14 +27,8 @@ final class BesideRabbitIT {
     private static final Handlers EIGHT = new Handlers(8, PREFETCH, false);
     private static final Handlers MANY = new Handlers(64, PREFETCH, false);
 
-    private interface Measurement {
-        double of(Workloads system) throws Exception;
-    }
-
-    private record Case(String label, Measurement measurement) {}
-
     private static final List<Case> CASES = List.of(
-            new Case("sends/s, 64 in flight", system -> system.sendsPerSecond(0, 64)),
+            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
             new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
             new Case("sends/s, 4 in flight, 2 ms away", system -> system.sendsPerSecond(2, 4)),
             new Case("sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
@@ -68,6 +62,12 @@ final class BesideRabbitIT {
                     system -> system.smallBesideLarge(20).bulkMegabytesPerSecond()),
             new Case("MB/s, 256 KiB sends", system -> system.megabytesPerSecond(256 << 10, 32)));
 
+    private static final List<Case> SLOW_DISK_CASES = List.of(
+            new Case("slow disk: sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
+            new Case("slow disk: sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
+            new Case("slow disk: sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
+            new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)));
+
     private static Case inOrder(String label, int handlers, Order order, Duration work, int backlog) {
         return new Case(
                 "handled/s in order, 2 ms away, " + label,
@@ -80,29 +80,29 @@ final class BesideRabbitIT {
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void sendsAndWorkers() throws Exception {
+        compare(CASES, Map.of());
+    }
+
+    /** Each fsync takes 2 ms longer, as on a cloud disk. */
+    @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    void onSlowDisks() throws Exception {
+        compare(
+                SLOW_DISK_CASES,
+                FaultyDisk.below(directory, directory)
+                        .slowFsync(Duration.ofMillis(2))
+                        .environment());
+    }
+
+    private void compare(List<Case> cases, Map<String, String> disk) throws Exception {
         String bin = System.getProperty("rabbitmq.bin");
-        Pattern selected = Pattern.compile(System.getProperty("benchmark.cases", ""));
-        List<Case> cases = CASES.stream()
-                .filter(each -> selected.matcher(each.label()).find())
-                .toList();
-        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin));
+        Map<String, String> environment = new HashMap<>(disk);
+        environment.put("JAVA_TOOL_OPTIONS", "-Xmx256m");
+        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin), disk);
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
-                var cluster = new ShippedCluster(directory.resolve("ours"), Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+                var cluster = new ShippedCluster(directory.resolve("ours"), environment);
                 var ours = new Workloads(cluster.leader().port(), RaftQueueBrokerClient::new)) {
-            // The JVM needs many more messages to warm up, and would otherwise compile during RabbitMQ's turns.
-            InterleavedComparison.warmUp(turns -> {
-                for (Case each : cases) {
-                    each.measurement().of(ours);
-                }
-            });
-            InterleavedComparison.compareWith(rabbit == null ? "" : "RabbitMQ " + rabbit.version(), turns -> {
-                for (Case each : cases) {
-                    turns.addSample(
-                            each.label(),
-                            each.measurement().of(ours),
-                            theirs == null ? Double.NaN : each.measurement().of(theirs));
-                }
-            });
+            Case.compare(cases, ours, rabbit == null ? "" : "RabbitMQ " + rabbit.version(), theirs);
         }
     }
 }

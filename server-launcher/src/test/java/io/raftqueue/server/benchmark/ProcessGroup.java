@@ -11,9 +11,16 @@ import java.util.stream.Stream;
 /** A group of processes that are killed together with their children. Each logs to a file named after it. */
 final class ProcessGroup implements AutoCloseable {
     private final Path directory;
+    private final Map<String, String> common;
     private final List<Process> started = new ArrayList<>();
 
     ProcessGroup(Path directory) throws IOException {
+        this(directory, Map.of());
+    }
+
+    /** @param common environment variables of all processes */
+    ProcessGroup(Path directory, Map<String, String> common) throws IOException {
+        this.common = common;
         this.directory = Files.createDirectories(directory);
     }
 
@@ -22,6 +29,7 @@ final class ProcessGroup implements AutoCloseable {
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(name + ".log").toFile());
+        builder.environment().putAll(common);
         builder.environment().putAll(environment);
         Process process = builder.start();
         started.add(process);

@@ -21,8 +21,8 @@ final class RabbitCluster implements AutoCloseable {
     /**
      * @param bin the directory with {@code rabbitmq-server} and {@code epmd}
      */
-    RabbitCluster(Path directory, Path bin) throws IOException, TimeoutException {
-        programs = new ProcessGroup(directory);
+    RabbitCluster(Path directory, Path bin, Map<String, String> environment) throws IOException, TimeoutException {
+        programs = new ProcessGroup(directory, environment);
         try {
             leaderPort = start(directory, bin).get(0);
             try (var client = new RabbitClient(leaderPort)) {

@@ -148,7 +148,7 @@ final class TopicsIT {
     @Test
     void smallMessagesBesideAFanoutExchange() throws Exception {
         String bin = System.getProperty("rabbitmq.bin");
-        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin));
+        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin), Map.of());
                 var theirs = rabbit == null ? null : new RabbitClient(rabbit.leaderPort());
                 var broker = new Broker()) {
             RaftQueue<byte[]> topic = broker.topic("topic", TEN);
