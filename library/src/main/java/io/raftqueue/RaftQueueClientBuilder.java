@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.httpclient.FixedToken;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.ConnectedClient;
 import io.raftqueue.internal.time.Clock;
@@ -52,7 +53,7 @@ public final class RaftQueueClientBuilder {
      * is sent.
      */
     public RaftQueueClientBuilder token(String token) {
-        return token(() -> token);
+        return token(new FixedToken(token));
     }
 
     /**
@@ -109,7 +110,7 @@ public final class RaftQueueClientBuilder {
         if (tls != null && !servers.https()) {
             throw new IllegalStateException("tls is set, but the servers have http addresses: use https://");
         }
-        Supplier<@Nullable String> tokenSupplier = token == null ? () -> null : token;
+        Supplier<@Nullable String> tokenSupplier = token == null ? FixedToken.NONE : token;
         var client = new ConnectedClient(
                 servers.all(),
                 servers.https() ? ClientTrust.of(tls) : null,

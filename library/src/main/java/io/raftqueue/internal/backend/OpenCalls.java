@@ -33,6 +33,7 @@ public final class OpenCalls {
 
     private final String node;
     private final HeapShare heap;
+    private final Runnable needsTicks;
     private final Queue<OpenCall<?>> open = new ConcurrentLinkedQueue<>();
     /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
     private final AtomicLong waiting = new AtomicLong();
@@ -41,6 +42,12 @@ public final class OpenCalls {
      * @param heap accounts for the heap usage of queued calls
      */
     public OpenCalls(String node, HeapShare heap) {
+        this(node, heap, () -> {});
+    }
+
+    /** @param needsTicks called after each change that {@link #tick} has to follow up */
+    public OpenCalls(String node, HeapShare heap, Runnable needsTicks) {
+        this.needsTicks = needsTicks;
         this.node = node;
         this.heap = heap;
     }
@@ -74,6 +81,12 @@ public final class OpenCalls {
 
     void list(OpenCall<?> call) {
         open.add(call);
+        needsTicks.run();
+    }
+
+    /** Whether {@link #tick} has nothing to do. */
+    public boolean isEmpty() {
+        return open.isEmpty();
     }
 
     private static boolean tryUnlist(OpenCall<?> call) {

@@ -38,6 +38,9 @@ public final class ConnectionPool implements AutoCloseable {
     /** Most recently used first, so that surplus connections expire. */
     private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
+    /** Idle connections on which a thread reads. */
+    private final Set<Standby> standbys = ConcurrentHashMap.newKeySet();
+
     private final AtomicBoolean evictionScheduled = new AtomicBoolean();
     private final HostAddresses addresses;
     private final Watchdog watchdog;
@@ -88,7 +91,36 @@ public final class ConnectionPool implements AutoCloseable {
      */
     public ClientResponse send(HttpRequest request, int progressTimeoutMillis, long serverWaitMillis)
             throws IOException {
-        return send(request, new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER));
+        return send(request, newTimeout(progressTimeoutMillis, serverWaitMillis));
+    }
+
+    RequestTimeout newTimeout(int progressTimeoutMillis, long serverWaitMillis) {
+        return new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER);
+    }
+
+    /**
+     * Takes the most recently used connection, on which the calling thread must then {@link Standby#await} a response.
+     * Returns null if none is idle. The wait ends when the connection would have been closed as an idle one.
+     */
+    public @Nullable Standby standBy() {
+        addresses.refreshIfDue();
+        Idle next = idle.pollFirst();
+        if (next == null) {
+            return null;
+        }
+        var standby = new Standby(this, next.connection(), next.since());
+        standbys.add(standby);
+        scheduleEviction();
+        return standby;
+    }
+
+    void onStandbyEnded(Standby standby) {
+        standbys.remove(standby);
+    }
+
+    /** Whether new connections would go to the same address. */
+    boolean isCurrent(ServerConnection connection) {
+        return connection.address().equals(addresses.current());
     }
 
     /** Like {@link #send(HttpRequest, int, long)}, with one timeout for the whole exchange, including the response body. */
@@ -100,17 +132,30 @@ public final class ConnectionPool implements AutoCloseable {
         addresses.refreshIfDue();
         ServerConnection pooled = reusable();
         ServerConnection connection = pooled == null ? connect(timeout) : pooled;
+        return receive(connection, timeout, pooled != null, () -> {
+            connection.setTimeout(timeout);
+            return connection.exchange(request, timeout);
+        });
+    }
+
+    /** The I/O that yields the head of a response. */
+    interface HeadSource {
+        ResponseHead read() throws IOException;
+    }
+
+    /** @param reused whether the connection has served a request before */
+    ClientResponse receive(ServerConnection connection, RequestTimeout timeout, boolean reused, HeadSource head)
+            throws IOException {
         ClientResponse response = null;
         try {
             lastUsed.set(connection.address());
-            connection.setTimeout(timeout);
-            response = new ClientResponse(this, connection, connection.exchange(request, timeout), timeout);
+            response = new ClientResponse(this, connection, head.read(), timeout);
             timeout.pause();
             return response;
         } catch (SSLHandshakeException e) {
             // With TLS 1.3, the first read reveals that the server rejected this client. Without such an alert, the
             // connection simply closed, possibly after the request was received.
-            throw pooled == null && String.valueOf(e.getMessage()).contains("Received fatal alert")
+            throw !reused && String.valueOf(e.getMessage()).contains("Received fatal alert")
                     ? new NotSentException(e)
                     : e;
         } catch (IOException e) {
@@ -124,8 +169,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private @Nullable ServerConnection reusable() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
-            if (next.connection().address().equals(addresses.current())
-                    && next.connection().isReusable()) {
+            if (isCurrent(next.connection()) && next.connection().isReusable()) {
                 return next.connection();
             }
             discard(next.connection());
@@ -225,7 +269,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Schedules eviction only while there are idle connections, so that an unclosed pool can be garbage collected. */
     private void scheduleEviction() {
-        if (!idle.isEmpty() && !evictionScheduled.getAndSet(true)) {
+        if (!evictionScheduled.get() && !(idle.isEmpty() && standbys.isEmpty()) && !evictionScheduled.getAndSet(true)) {
             var unused = timer.schedule(this::closeIdle, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
         }
     }
@@ -236,6 +280,9 @@ public final class ConnectionPool implements AutoCloseable {
                 discard(entry.connection());
             }
         }
+        standbys.stream()
+                .filter(standby -> clock.nanoTime() - standby.since > IDLE_NANOS)
+                .forEach(Standby::cancel);
         evictionScheduled.set(false);
         scheduleEviction();
     }
@@ -254,6 +301,7 @@ public final class ConnectionPool implements AutoCloseable {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
         }
+        standbys.forEach(Standby::cancel);
     }
 
     /** Returns how many addresses the host had when it was last resolved; at least 1. */
@@ -261,7 +309,7 @@ public final class ConnectionPool implements AutoCloseable {
         return addresses.count();
     }
 
-    private void discard(ServerConnection connection) {
+    void discard(ServerConnection connection) {
         connection.close();
         open.remove(connection);
     }

@@ -30,8 +30,8 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a server, through the JVM's HTTP proxy if one is configured. Used by one thread at a time; any
- * thread may close it.
+ * One connection to a server, through the JVM's HTTP proxy if one is configured. One thread at a time writes, and
+ * one reads; any thread may close it.
  */
 final class ServerConnection {
     private static final int CONNECT_MILLIS = 2_000;
@@ -52,6 +52,8 @@ final class ServerConnection {
     private String prefix;
     private InputStream in = InputStream.nullInputStream();
     private OutputStream out = OutputStream.nullOutputStream();
+    private @Nullable IOException inputFailure;
+    private int localPort;
     private volatile boolean timedOut;
 
     /** The timeout of the request in flight; null while the connection is idle. */
@@ -97,6 +99,7 @@ final class ServerConnection {
             socket.setSoLinger(true, 0);
             throw new ConnectException("connection refused");
         }
+        localPort = socket.getLocalPort();
         if (tls != null) {
             if (proxy != null) {
                 tunnel(socket, proxy);
@@ -105,8 +108,21 @@ final class ServerConnection {
         } else if (proxy != null) {
             prefix = "http://" + authority + prefix;
         }
-        in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+        in = new ReadBuffer(socket.getInputStream());
         out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
+    }
+
+    private static final class ReadBuffer extends BufferedInputStream {
+        ReadBuffer(InputStream in) {
+            super(in, BUFFER_BYTES);
+        }
+
+        /** A head is read byte by byte, and a lock for each would cost more than the rest of a small response. */
+        @Override
+        @SuppressWarnings("UnsynchronizedOverridesSynchronized") // one thread at a time reads
+        public int read() throws IOException {
+            return pos < count ? buf[pos++] & 0xff : super.read();
+        }
     }
 
     /** Blames a failure to connect on the proxy, if there is one. */
@@ -197,8 +213,34 @@ final class ServerConnection {
         return ResponseHead.read(in);
     }
 
+    /** Writes a request that fits into the socket's buffer. */
+    void writeSmall(HttpRequest request) throws IOException {
+        out.write(head(request));
+        out.write(request.body());
+        out.flush();
+    }
+
+    /** Blocks until there is something to read. If the connection fails instead, {@link #readHead} reports why. */
+    void awaitInput() {
+        try {
+            in.mark(1);
+            if (in.read() >= 0) {
+                in.reset();
+            }
+        } catch (IOException e) {
+            inputFailure = e;
+        }
+    }
+
+    ResponseHead readHead() throws IOException {
+        if (inputFailure != null) {
+            throw inputFailure;
+        }
+        return ResponseHead.read(in);
+    }
+
     int localPort() {
-        return channel.socket().getLocalPort();
+        return localPort;
     }
 
     InputStream input() {

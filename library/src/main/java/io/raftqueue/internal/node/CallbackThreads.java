@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.backend.CallbackCarrier;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the callbacks of users' futures in a fork-join pool. The pool compensates for a callback that blocks on a
  * future, but not for one that blocks on a lock, a disk or a database. A watchdog therefore starts an extra thread
  * whenever queued callbacks make no progress for one check interval.
+ *
+ * <p>A {@link CallbackCarrier} may run the callback of a lone call itself.
  */
 final class CallbackThreads implements Executor {
     private static final long CHECK_INTERVAL_MILLIS = 20;
@@ -32,6 +35,9 @@ final class CallbackThreads implements Executor {
     private final AtomicBoolean watched = new AtomicBoolean();
     private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger extraThreads = new AtomicInteger();
+    private final AtomicBoolean carried = new AtomicBoolean();
+    private final Executor here = this::runHere;
+    private final Executor pooled = this::enqueue;
 
     CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
         this.extraThreadFactory = supervisor.threads(name + "-more");
@@ -52,6 +58,29 @@ final class CallbackThreads implements Executor {
 
     @Override
     public void execute(Runnable task) {
+        if (!(Thread.currentThread() instanceof CallbackCarrier carrier && carrier.tryCarry(task, here, pooled))) {
+            enqueue(task);
+        }
+    }
+
+    /** Only one callback at a time runs on a backend's thread, because blocked callbacks must not use unlimited threads. */
+    private void runHere(Runnable task) {
+        if (!carried.compareAndSet(false, true)) {
+            enqueue(task);
+            return;
+        }
+        Thread thread = Thread.currentThread();
+        ClassLoader own = thread.getContextClassLoader();
+        try {
+            thread.setContextClassLoader(contextClassLoader);
+            task.run();
+        } finally {
+            thread.setContextClassLoader(own);
+            carried.set(false);
+        }
+    }
+
+    private void enqueue(Runnable task) {
         boolean alone = unfinished.getAndIncrement() == 0;
         waiting.add(task);
         if (!alone) { // otherwise nothing can block it, and the check would only wake the timer

@@ -94,6 +94,78 @@ class ConnectionPoolTest {
         return client;
     }
 
+    @Test
+    void requestWrittenByAnotherThreadIsReadByTheOneThatStandsBy() throws Exception {
+        try (Socket client = connect()) {
+            Standby standby = pool.standBy();
+            var body = threads.submit(() -> {
+                assertThat(standby.await()).isTrue();
+                try (ClientResponse response = standby.response()) {
+                    return new String(response.readAllBytes(), ISO_8859_1);
+                }
+            });
+            assertThat(pool.standBy()).as("its connection is taken").isNull();
+
+            standby.write(GET, LONG_TIMEOUT_MILLIS);
+            standby.cancel();
+            respond(client, HELLO);
+
+            assertThat(body.get()).isEqualTo("hello");
+            assertThat(pool.standBy()).as("its connection is idle again").isNotNull();
+        }
+    }
+
+    @Test
+    void standbyWritesNothingAfterUnsolicitedBytes() throws Exception {
+        try (Socket client = connect()) {
+            Standby standby = pool.standBy();
+            client.getOutputStream().write(HELLO.getBytes(ISO_8859_1));
+
+            assertThat(standby.await()).isFalse();
+            standby.write(GET, LONG_TIMEOUT_MILLIS);
+
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void interruptedCallerWritesNothingAndKeepsItsFlag() throws Exception {
+        try (Socket client = connect()) {
+            Standby standby = pool.standBy();
+
+            Thread.currentThread().interrupt();
+            standby.write(GET, LONG_TIMEOUT_MILLIS);
+
+            assertThat(Thread.interrupted()).isTrue();
+            assertThat(standby.await()).isFalse();
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void requestOnAStandbyTimesOut() throws Exception {
+        try (Socket silent = connect()) {
+            Standby standby = pool.standBy();
+            standby.write(GET, 1);
+
+            assertThat(standby.await()).isTrue();
+            assertThatThrownBy(standby::response).isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    @Test
+    void failoverEndsAStandby() throws Exception {
+        try (Socket client = connect()) {
+            Standby standby = pool.standBy();
+            var written = threads.submit(standby::await);
+
+            pool.failOver();
+
+            assertThat(written.get()).isFalse();
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
     private static void respond(Socket client, String bytes) throws IOException {
         ResponseHead.line(client.getInputStream());
         ResponseHead.fields(client.getInputStream());

@@ -12,7 +12,7 @@ final class RequestSizing {
     private static final int SHARES = 4;
 
     /** From this round-trip time on, a message would notice that no request is waiting at the server. */
-    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private enum Supply {
         UNKNOWN,

@@ -86,6 +86,10 @@ final class CallOrder {
         this.lanes = lanes;
     }
 
+    boolean carriesSmallCalls(Lane lane) {
+        return lane == lanes.get(0);
+    }
+
     boolean hasPendingCallsOnThisThread() {
         return isPending(new Latest(byThread.get()));
     }

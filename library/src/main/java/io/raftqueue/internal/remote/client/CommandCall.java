@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
@@ -42,6 +43,10 @@ final class CommandCall extends OpenCall<Result> {
         super(new CallFuture<>(), late, size, command.unwrap().bodies() > 0 ? size : 0, true, deadline, now);
         this.command = command;
         this.responseBytes = responseBytes;
+    }
+
+    boolean isSend() {
+        return CommandChecks.role(command) == ClientRole.SEND;
     }
 
     /** Whether messages can be lost or delayed if its result never arrives. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.time.Clock;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,10 @@ final class Exchange {
     // The fields below are written by the sending thread only.
 
     int attempts;
+
+    /** The connection on which another thread has written the request, until the first attempt has taken it over. */
+    @Nullable
+    Standby written;
 
     /** Whether an attempt that failed may have been applied. */
     volatile boolean maybeApplied;
@@ -64,8 +69,8 @@ final class Exchange {
     }
 
     /** Returns false if the exchange is aborted. Otherwise {@link #endIo} must follow. */
-    synchronized boolean beginIo() {
-        sender = aborted ? null : Thread.currentThread();
+    synchronized boolean beginIo(Thread reader) {
+        sender = aborted ? null : reader;
         interrupted = false;
         return !aborted;
     }

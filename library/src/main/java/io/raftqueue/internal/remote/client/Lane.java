@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.CommandChecks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,6 +22,8 @@ final class Lane {
 
     private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+    private static final int MAX_LIGHT_CALLS = 3;
+
     final ArrayDeque<CommandCall> waiting = new ArrayDeque<>();
     final ArrayDeque<LaneRequest> inFlight = new ArrayDeque<>();
     final LaneSession session = new LaneSession();
@@ -34,6 +37,10 @@ final class Lane {
 
     /** The threads that serve this lane. Those without a request in flight are waiting for the next one. */
     int senders;
+
+    /** The thread that waits for the next response, if any. It counts as a sender once it has a request. */
+    @Nullable
+    LaneReader reader;
 
     private final Servers servers;
     private long waitingBytes;
@@ -123,8 +130,9 @@ final class Lane {
 
     private long nanosUntilPipelined(CommandCall first, long now) {
         boolean full = isFull();
-        int max = servers.roundTrips.maxInFlight(full, now);
         LaneRequest previous = inFlight.getLast();
+        boolean light = first.isSend() && previous.calls.size() <= MAX_LIGHT_CALLS;
+        int max = servers.roundTrips.maxInFlight(full, light, now);
         if (inFlight.size() >= max
                 || failing
                 || previous.calls.isEmpty()
@@ -135,6 +143,27 @@ final class Lane {
             return NEVER;
         }
         return full ? 0 : Math.max(0, lastSentAt + servers.roundTrips.nanos() / max - now);
+    }
+
+    /**
+     * Whether the only call is a small send that needs no fence, so that its caller can write it for the {@link #reader}.
+     * An ack would leave without the lease that usually follows it.
+     */
+    boolean isWritableByCaller(CallOrder order, long now) {
+        return reader != null
+                && reader.server == servers.current()
+                && inFlight.isEmpty()
+                && waiting.size() == 1
+                && waiting.element().isSend()
+                && waitingBytes <= Standby.MAX_BODY_BYTES
+                && session.isOpen(servers.binding.epoch().number())
+                && !servers.isLegacy()
+                && nanosUntilReady(order, false, now) == 0;
+    }
+
+    /** Whether nothing is queued or in flight, and the next call will be sent alone. */
+    boolean expectsLoneCall() {
+        return isIdle() && expected == 1 && unfenced == null;
     }
 
     /** Whether a sender should stay although nothing is ready, because callers are about to call again. */

@@ -92,7 +92,8 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
             new HeaderSizes(queues::stats, heap.budget().heap());
     private final Supervisor supervisor;
     private volatile Requests requests;
-    private volatile List<Future<?>> periodicTasks;
+    private volatile Future<?> probes;
+    private final AtomicBoolean tickScheduled = new AtomicBoolean();
     private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
             new CopyOnWriteArrayList<>();
     private final AtomicBoolean checkingHealth = new AtomicBoolean();
@@ -137,11 +138,11 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
         this.healthCheckedAt = healthWantedUntil - MIN_HEALTH_CHECK_INTERVAL_NANOS;
         this.supervisor = new Supervisor(name);
         this.timer = clock.newScheduler(supervisor.threads("raftqueue-" + name + "-deadlines"));
-        this.calls = new OpenCalls(name, heap);
+        this.calls = new OpenCalls(name, heap, this::scheduleTick);
         this.threads = new ClientThreads("raftqueue-" + name + "-http", supervisor);
         this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, clock, timer);
         this.requests = newRequests();
-        this.periodicTasks = schedulePeriodicTasks();
+        this.probes = scheduleProbes();
         supervisor.onRecovery(this::recover);
         supervisor.start();
     }
@@ -164,18 +165,32 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
                 new OutcomePolls(servers, lifecycle, timer, QueueWatcher.POLL_MILLIS));
     }
 
-    private List<Future<?>> schedulePeriodicTasks() {
-        return List.of(every(TICK_MILLIS, this::tick), every(PROBE_INTERVAL_MILLIS, this::probe));
+    private Future<?> scheduleProbes() {
+        return timer.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(this::probe),
+                PROBE_INTERVAL_MILLIS,
+                PROBE_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
-    private Future<?> every(long millis, Runnable task) {
-        return timer.scheduleWithFixedDelay(DaemonThreads.repeatable(task), millis, millis, TimeUnit.MILLISECONDS);
+    /** Ticks run only while there are calls, so that an idle client costs its process nothing. */
+    private void scheduleTick() {
+        if (!tickScheduled.get() && tickScheduled.compareAndSet(false, true)) {
+            try {
+                var unused = timer.schedule(DaemonThreads.repeatable(this::tick), TICK_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (VirtualMachineError e) {
+                supervisor.report(e);
+                throw e;
+            }
+        }
     }
 
     /** Fails the calls in progress and starts afresh. The old long polls end by themselves, and return what they lease. */
     private void recover() {
-        periodicTasks.forEach(task -> task.cancel(false));
-        periodicTasks = schedulePeriodicTasks();
+        probes.cancel(false);
+        probes = scheduleProbes();
+        tickScheduled.set(false); // its task may have been lost. If not, both run until the client is idle
+        scheduleTick();
         requests.commands().discard(this::recoveryException);
         calls.failAll(this::recoveryException, supervisor.incident());
         calls.failLostCompletions(supervisor.incident());
@@ -195,6 +210,11 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
     }
 
     private void tick() {
+        tickScheduled.set(false);
+        if (calls.isEmpty() && requests.commands().isIdle()) {
+            return;
+        }
+        scheduleTick();
         calls.tick(clock.nanoTime(), this::describeState);
         if (requests.commands().tick()) {
             checkHealth(); // tells a request that cannot pass from an outage

@@ -9,6 +9,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -20,6 +21,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * <p>Each request in flight has a thread. It makes the first attempt at once, then waits until its request is the
  * oldest of the lane, retries it if necessary, and completes its callers. It does so without the lock, because callers
  * add commands while holding their own locks.
+ *
+ * <p>When a lane becomes idle, its last thread stays as its {@link LaneReader}. The next caller then writes its own
+ * request, so that a lone call wakes no thread on its way to the server.
  */
 final class RequestSender {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
@@ -91,6 +96,8 @@ final class RequestSender {
      * blocks or completes a caller.
      */
     boolean add(CommandCall call) {
+        LaneReader reader;
+        LaneRequest request;
         lock.lock();
         try {
             if (isStopped()) {
@@ -99,12 +106,31 @@ final class RequestSender {
             call.enqueue();
             long now = clock.nanoTime();
             Lane lane = order.assign(call, now);
-            if (call.dependencies != null) {
-                wakeAll(now);
-            } else if (lane.isAffectedBy(call)) {
-                wake(lane, now);
+            reader = lane.reader;
+            request = lane.isWritableByCaller(order, now) ? lane.start(order, now) : null;
+            if (reader == null || request == null) {
+                if (call.dependencies != null) {
+                    wakeAll(now);
+                } else if (lane.isAffectedBy(call)) {
+                    wake(lane, now);
+                }
+                return true;
             }
-            return true;
+            lane.reader = null;
+            lane.senders++;
+            reader.request = request;
+            boolean unused = request.exchange.beginIo(reader.thread); // nobody has aborted a new request
+        } finally {
+            lock.unlock();
+        }
+        reader.write(servers, request);
+        return true;
+    }
+
+    boolean isIdle() {
+        lock.lock();
+        try {
+            return lanes.stream().allMatch(Lane::isIdle);
         } finally {
             lock.unlock();
         }
@@ -188,24 +214,110 @@ final class RequestSender {
 
     private void serve(Lane lane) {
         try {
-            for (LaneRequest request = next(lane); request != null; request = next(lane)) {
-                if (request.fenceFor == null) {
-                    send(lane, request);
-                } else {
-                    fence(lane, request, request.fenceFor);
-                }
+            boolean again = work(lane, null);
+            while (again) {
+                LaneRequest request = awaitResponse(lane);
+                again = request != null && work(lane, request);
             }
         } catch (RuntimeException | Error e) {
             supervisor.report(e); // the lane would wait forever for this thread's request
             throw e;
+        }
+    }
+
+    /**
+     * Sends requests while there are any, as one of the lane's senders. Returns whether it stopped after a lone
+     * send, so that another is likely.
+     *
+     * @param given the request to begin with, if this thread has been given one
+     */
+    private boolean work(Lane lane, @Nullable LaneRequest given) {
+        boolean sending = true;
+        try {
+            for (LaneRequest request = given == null ? next(lane) : given; request != null; request = next(lane)) {
+                if (request.fenceFor != null) {
+                    fence(lane, request, request.fenceFor);
+                    continue;
+                }
+                ClientThreads.holdCallback(request.calls.size() == 1);
+                send(lane, request);
+                sending = !leaveIf(lane, Lane::expectsLoneCall);
+                ClientThreads.releaseCallback(!sending);
+                if (!sending) {
+                    return request.calls.get(0).isSend();
+                }
+            }
+            return false;
         } finally {
-            lock.lock();
-            try {
+            if (sending) {
+                boolean unused = leaveIf(lane, any -> true);
+            }
+            ClientThreads.releaseCallback(false);
+        }
+    }
+
+    private boolean leaveIf(Lane lane, Predicate<Lane> condition) {
+        lock.lock();
+        try {
+            boolean leaves = condition.test(lane);
+            if (leaves) {
                 lane.senders--;
                 wake(lane, clock.nanoTime());
-            } finally {
-                lock.unlock();
             }
+            return leaves;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Makes this thread the lane's reader, unless it has one. Returns the request that the thread was given, whose
+     * response has then usually begun, or null if the wait has ended without one.
+     */
+    private @Nullable LaneRequest awaitResponse(Lane lane) {
+        LaneReader reader = becomeReader(lane);
+        if (reader == null) {
+            return null;
+        }
+        boolean written = reader.connection.await();
+        LaneRequest request;
+        lock.lock();
+        try {
+            request = reader.request;
+            if (lane.reader == reader) {
+                lane.reader = null;
+            }
+        } finally {
+            lock.unlock();
+        }
+        if (request != null && written) {
+            request.exchange.written = reader.connection;
+        } else if (request != null) {
+            boolean unused = request.exchange.endIo();
+        }
+        return request;
+    }
+
+    private @Nullable LaneReader becomeReader(Lane lane) {
+        lock.lock();
+        try {
+            int server = servers.current();
+            if (isStopped()
+                    || !order.carriesSmallCalls(lane)
+                    || !lane.isIdle()
+                    || (lane.reader != null && lane.reader.server == server)) {
+                return null;
+            }
+            Standby connection = servers.standBy(server);
+            if (connection == null) {
+                return null;
+            } else if (lane.reader != null) {
+                lane.reader.connection.cancel();
+            }
+            lane.reader = new LaneReader(connection, server);
+            return lane.reader;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -599,6 +711,9 @@ final class RequestSender {
             for (Lane lane : lanes) {
                 unsent.addAll(lane.waiting);
                 lane.waiting.clear();
+                if (lane.reader != null) {
+                    lane.reader.connection.cancel();
+                }
                 lane.ready.signalAll();
                 lane.progress.signalAll();
             }

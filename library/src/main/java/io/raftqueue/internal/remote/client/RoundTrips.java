@@ -11,6 +11,9 @@ final class RoundTrips {
     /** Nearby servers are faster with one large request at a time than with several small ones. */
     private static final long PIPELINE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
+    /** A few sends gain nothing from waiting for each other, so their requests may follow sooner. */
+    private static final long LIGHT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
     private static final int MAX_SMALL_REQUESTS = 7;
     static final int MAX_FULL_REQUESTS = 12;
 
@@ -54,17 +57,20 @@ final class RoundTrips {
         return nanos;
     }
 
-    /** Whether the network delay is large enough that overlapping small requests reduce latency. */
+    /** Whether the network or the disks are slow enough that overlapping small requests reduce latency. */
     boolean isDistant() {
-        return nanos >= 2 * PIPELINE_INTERVAL_NANOS;
+        return nanos >= 2 * LIGHT_INTERVAL_NANOS;
     }
 
-    /** @param full whether the next request is as large as it may be, so that waiting would not add to it */
-    int maxInFlight(boolean full, long now) {
+    /**
+     * @param full whether the next request is as large as it may be, so that waiting would not add to it
+     * @param light whether the lane carries only a few sends
+     */
+    int maxInFlight(boolean full, boolean light, long now) {
         if (now - suspendedUntil < 0) {
             return 1;
         }
-        long intervals = nanos / PIPELINE_INTERVAL_NANOS;
+        long intervals = nanos / (light && !full ? LIGHT_INTERVAL_NANOS : PIPELINE_INTERVAL_NANOS);
         return (int)
                 (full
                         ? Math.min(MAX_FULL_REQUESTS, 2 + intervals * 3 / 2)

@@ -7,8 +7,10 @@ import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ErrorResponses;
+import io.raftqueue.internal.httpclient.FixedToken;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
@@ -46,6 +48,7 @@ final class Server implements AutoCloseable {
     private static final int TOO_MANY_REQUESTS = 429;
     private static final String BYTES = "application/octet-stream";
     private static final String LEVEL = Integer.toString(CommandCodec.LEVEL);
+    private static final List<String> HEADERS = List.of("Content-Type", BYTES, ClientRequest.LEVEL_HEADER, LEVEL);
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record HttpReply(
@@ -117,8 +120,12 @@ final class Server implements AutoCloseable {
     ProtocolResponse send(Exchange exchange, ClientRequest request, @Nullable UUID cluster, int timeoutMillis)
             throws AttemptFailure {
         HttpReply reply = null;
-        if (!isLegacy()) {
-            reply = post(exchange, request, ClientRequest.VERSION, cluster, timeoutMillis);
+        Standby written = exchange.written;
+        exchange.written = null;
+        if (written != null || !isLegacy()) {
+            reply = written == null
+                    ? post(exchange, request, ClientRequest.VERSION, cluster, timeoutMillis)
+                    : receive(exchange, false, Standby.MAX_BODY_BYTES, exchange.startedAt, written::response);
             // Release 0.2.0 has no other way to say which versions it supports.
             if (reply.status == BAD_REQUEST && !problem(reply, "type", "").isEmpty()) {
                 downgradedUntil = clock.nanoTime() + DOWNGRADE_NANOS;
@@ -146,12 +153,21 @@ final class Server implements AutoCloseable {
         }
     }
 
-    private HttpReply post(
-            Exchange exchange, ClientRequest request, int version, @Nullable UUID cluster, int timeoutMillis)
-            throws AttemptFailure {
-        String bearerToken = token();
+    /** Whether {@link #write} is possible. The caller's thread must not run the application's token supplier. */
+    boolean acceptsWritesByCallers() {
+        return token instanceof FixedToken && !isLegacy();
+    }
+
+    /** Writes a small request for the thread that reads this connection, which then calls {@link #send}. Never blocks. */
+    void write(Standby connection, ClientRequest request, @Nullable UUID cluster, int timeoutMillis) {
+        String bearerToken = token.get();
+        byte[] body = request.encode(ClientRequest.VERSION, cluster);
+        connection.write(toHttp(bearerToken == null ? null : bearerToken.strip(), body), timeoutMillis);
+    }
+
+    private static HttpRequest toHttp(@Nullable String bearerToken, byte[] body) {
         List<String> headers = bearerToken == null
-                ? List.of("Content-Type", BYTES, ClientRequest.LEVEL_HEADER, LEVEL)
+                ? HEADERS
                 : List.of(
                         "Content-Type",
                         BYTES,
@@ -159,21 +175,39 @@ final class Server implements AutoCloseable {
                         LEVEL,
                         "Authorization",
                         "Bearer " + bearerToken);
-        var http = new HttpRequest("POST", "/client", headers, request.encode(version, cluster));
-        boolean longPoll = request.waitMillis() > 0;
-        if (!exchange.beginIo()) {
+        return new HttpRequest("POST", "/client", headers, body);
+    }
+
+    private HttpReply post(
+            Exchange exchange, ClientRequest request, int version, @Nullable UUID cluster, int timeoutMillis)
+            throws AttemptFailure {
+        HttpRequest http = toHttp(token(), request.encode(version, cluster));
+        if (!exchange.beginIo(Thread.currentThread())) {
             throw new AttemptFailure(AttemptFailure.Kind.ABORTED, "aborted", false);
         }
+        return receive(
+                exchange,
+                request.waitMillis() > 0,
+                http.body().length,
+                clock.nanoTime(),
+                () -> connections.send(http, timeoutMillis, request.waitMillis()));
+    }
+
+    private interface ResponseSource {
+        ClientResponse open() throws IOException;
+    }
+
+    private HttpReply receive(Exchange exchange, boolean longPoll, int requestBytes, long start, ResponseSource source)
+            throws AttemptFailure {
         if (longPoll) {
             waits.add(exchange);
         }
-        long start = clock.nanoTime();
-        try (ClientResponse response = connections.send(http, timeoutMillis, request.waitMillis())) {
+        try (ClientResponse response = source.open()) {
             byte[] body = response.readAllBytes();
             if (response.status() == OK) {
                 String peerPort = response.header(ClientRequest.PEER_PORT_HEADER);
                 proxied |= peerPort != null && !peerPort.equals(Integer.toString(response.localPort()));
-                if (!longPoll && http.body().length + body.length <= MAX_SAMPLE_BYTES) {
+                if (!longPoll && requestBytes + body.length <= MAX_SAMPLE_BYTES) {
                     roundTrips.add(clock.nanoTime() - start);
                 }
                 return new HttpReply(OK, body, null, null);

@@ -10,12 +10,14 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.time.Clock;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -137,6 +139,21 @@ final class Servers implements AutoCloseable {
                 && isProxied();
     }
 
+    /** Takes an idle connection to a server, on which a caller may {@link #write} the next request. Returns null if it cannot. */
+    @Nullable
+    Standby standBy(int index) {
+        Server server = servers.get(index);
+        return server.acceptsWritesByCallers() ? server.connections.standBy() : null;
+    }
+
+    /** Begins the first attempt, which the thread that reads the connection continues. Never blocks. */
+    void write(Standby connection, Exchange exchange, ClientRequest request) {
+        ClusterBinding.Epoch epoch = binding.epoch();
+        if (exchange.epoch != null && exchange.epoch.number() == epoch.number()) {
+            servers.get(exchange.server).write(connection, request, epoch.cluster(), INITIAL_TIMEOUT_MILLIS);
+        }
+    }
+
     boolean canResolve() {
         return servers.stream().anyMatch(Server::canResolve);
     }
@@ -146,12 +163,13 @@ final class Servers implements AutoCloseable {
     }
 
     private ServerReply attempt(int index, Exchange exchange, ClientRequest request) throws AttemptFailure {
-        ClusterBinding.Epoch epoch = binding.epoch();
+        boolean written = exchange.written != null;
+        ClusterBinding.Epoch epoch = written ? Objects.requireNonNull(exchange.epoch) : binding.epoch();
         if (exchange.epoch != null && exchange.epoch.number() != epoch.number()) {
             throw new ClusterBinding.ClusterChangedException();
         }
         int timeoutMillis = INITIAL_TIMEOUT_MILLIS << Math.min(exchange.attempts++, MAX_TIMEOUT_DOUBLINGS);
-        long sentAt = clock.nanoTime();
+        long sentAt = written ? exchange.startedAt : clock.nanoTime();
         ProtocolResponse response = servers.get(index).send(exchange, request, epoch.cluster(), timeoutMillis);
         checkDefinitive(index, response);
         // A write is bound from the start, or else has already been applied.
