@@ -66,8 +66,8 @@ public final class HeapCapacity implements AutoCloseable {
 
     private static final long REJECTION_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final String REMEDY = "It recovers as its messages are acknowledged; or requeue or delete its dead"
-            + " letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
+    private static final String REMEDY = "It recovers as its messages are acknowledged and its keys expire; or requeue"
+            + " or delete its dead letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
