@@ -24,6 +24,9 @@ public final class ConnectionPool implements AutoCloseable {
     /** Shorter than the idle timeouts of nodes, load balancers and firewalls. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** A connection that delivered a response this recently is not checked for a standby, which saves system calls. */
+    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     /** Any response shows that the server is alive. This route needs no token. */
     private static final HttpRequest PROBE = new HttpRequest("GET", "/livez", List.of(), new byte[0]);
 
@@ -100,12 +103,16 @@ public final class ConnectionPool implements AutoCloseable {
 
     /**
      * Takes the most recently used connection, on which the calling thread must then {@link Standby#await} a response.
-     * Returns null if none is idle. The wait ends when the connection would have been closed as an idle one.
+     * Returns null if none is idle or it has ended. The wait ends when the connection would have been closed as an idle one.
      */
     public @Nullable Standby standBy() {
         addresses.refreshIfDue();
         Idle next = idle.pollFirst();
         if (next == null) {
+            return null;
+        } else if (clock.nanoTime() - next.since() > FRESH_NANOS
+                && !next.connection().isReusable()) {
+            discard(next.connection());
             return null;
         }
         var standby = new Standby(this, next.connection(), next.since());

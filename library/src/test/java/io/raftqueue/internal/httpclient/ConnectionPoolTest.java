@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Tls;
 import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.time.ManualClock;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.simulation.FaultProxy;
@@ -125,6 +126,26 @@ class ConnectionPoolTest {
             standby.write(GET, LONG_TIMEOUT_MILLIS);
 
             assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    /** A caller could write before the reading thread has noticed, and the outcome of its request would be unknown. */
+    @Test
+    void connectionThatEndedWhileIdleGetsNoStandby() throws Exception {
+        var clock = new ManualClock();
+        try (var timed = new ConnectionPool(pool.server(), null, clock, clock.newSteppedScheduler())) {
+            var body = threads.submit(() -> {
+                try (ClientResponse response = timed.send(GET, LONG_TIMEOUT_MILLIS, 0)) {
+                    return response.readAllBytes();
+                }
+            });
+            try (Socket client = server.accept()) {
+                respond(client, HELLO);
+                body.get();
+            }
+            clock.advance(Duration.ofSeconds(1));
+
+            assertThat(timed.standBy()).isNull();
         }
     }
 

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
@@ -110,6 +111,25 @@ class ClientTimingTest {
 
         await().until(sent::isDone);
         assertThatThrownBy(sent::join).hasCauseInstanceOf(NoLeaderException.class);
+    }
+
+    @Test
+    void idleClientDoesNotTickButALaterCallTimesOut() {
+        frozen.rule = (connection, request) -> StubServer.forward(http.address(), request);
+        RaftQueue<String> queue = connect(ofSeconds(1), frozen.address());
+        queue.send("first");
+        await("100 ms without a task")
+                .until(() -> !clock.runNextTask(clock.nanoTime() + ofMillis(100).toNanos()));
+        frozen.rule = (connection, request) -> StubServer.NO_RESPONSE;
+
+        CompletableFuture<?> sent = queue.sendAsync("second");
+        awaitWaitForResponse();
+        clock.advance(ofMillis(980));
+        assertThat(sent).isNotDone();
+        clock.advance(ofMillis(40));
+
+        await().until(sent::isDone);
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 
     /** A long poll looks the same as a dead server. */

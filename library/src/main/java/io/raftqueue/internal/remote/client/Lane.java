@@ -147,7 +147,7 @@ final class Lane {
 
     /**
      * Whether the only call is a small send that needs no fence, so that its caller can write it for the {@link #reader}.
-     * An ack would leave without the lease that usually follows it.
+     * An ack would leave without the lease that usually follows it, and an interrupted caller would close the connection.
      */
     boolean isWritableByCaller(CallOrder order, long now) {
         return reader != null
@@ -155,6 +155,7 @@ final class Lane {
                 && inFlight.isEmpty()
                 && waiting.size() == 1
                 && waiting.element().isSend()
+                && !Thread.currentThread().isInterrupted()
                 && waitingBytes <= Standby.MAX_BODY_BYTES
                 && session.isOpen(servers.binding.epoch().number())
                 && !servers.isLegacy()

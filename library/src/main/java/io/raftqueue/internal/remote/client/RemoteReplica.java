@@ -94,6 +94,7 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
     private volatile Requests requests;
     private volatile Future<?> probes;
     private final AtomicBoolean tickScheduled = new AtomicBoolean();
+    private final Runnable tickTask = DaemonThreads.repeatable(this::tick);
     private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
             new CopyOnWriteArrayList<>();
     private final AtomicBoolean checkingHealth = new AtomicBoolean();
@@ -177,7 +178,7 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
     private void scheduleTick() {
         if (!tickScheduled.get() && tickScheduled.compareAndSet(false, true)) {
             try {
-                var unused = timer.schedule(DaemonThreads.repeatable(this::tick), TICK_MILLIS, TimeUnit.MILLISECONDS);
+                var unused = timer.schedule(tickTask, TICK_MILLIS, TimeUnit.MILLISECONDS);
             } catch (VirtualMachineError e) {
                 supervisor.report(e);
                 throw e;

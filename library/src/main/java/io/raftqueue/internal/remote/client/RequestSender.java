@@ -119,6 +119,7 @@ final class RequestSender {
             lane.reader = null;
             lane.senders++;
             reader.request = request;
+            request.exchange.server = reader.server; // the current one may have just changed
             boolean unused = request.exchange.beginIo(reader.thread); // nobody has aborted a new request
         } finally {
             lock.unlock();
@@ -461,6 +462,7 @@ final class RequestSender {
         } catch (RuntimeException | Error e) {
             RuntimeException failure =
                     e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+            request.exchange.maybeApplied |= request.exchange.written != null; // its response was never read
             boolean unknown = request.exchange.maybeApplied && !(e instanceof OutcomeUnknownException);
             outcome = new Outcome(null, unknown ? Server.rejectedOnRetry(String.valueOf(e)) : failure, true);
             retryable = e instanceof MessageTooLargeException && request.calls.size() > 1;

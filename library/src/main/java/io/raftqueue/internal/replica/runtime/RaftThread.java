@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * The thread that runs a {@link BatchProcessor}. Other threads submit tasks, which it runs in batches. An exception
  * terminates it: the node has then failed, and sends nothing more.
  *
- * <p>While it is idle, a thread that has read a message or finished an fsync may run one batch inline. That saves two thread switches per
- * commit. Batches never overlap, so the rest of the code treats that thread as the Raft thread.
+ * <p>While it is idle, a thread that has read a message or finished an fsync may run one batch inline. That saves two
+ * thread switches per commit. Batches never overlap, so the rest of the code treats that thread as the Raft thread.
  *
  * <p>Queued peer messages are limited in bytes: above the limit the reader threads block, so that TCP applies
  * backpressure to the sender. {@link OpenCalls} limits the calls.
