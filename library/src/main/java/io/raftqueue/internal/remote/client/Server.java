@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote.client;
 
+import java.nio.channels.ClosedChannelException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.command.CommandCodec;
@@ -216,7 +217,7 @@ final class Server implements AutoCloseable {
         } catch (IOException e) {
             redirects = false;
             throw new AttemptFailure(
-                    exchange.endIo() ? AttemptFailure.Kind.ABORTED : AttemptFailure.Kind.SERVER,
+                    exchange.endIo() || wasClosedHere(e) ? AttemptFailure.Kind.ABORTED : AttemptFailure.Kind.SERVER,
                     ConnectionErrors.reason(
                             e,
                             "give the ca.pem of its cluster by tls(Tls.trust(file))",
@@ -230,6 +231,11 @@ final class Server implements AutoCloseable {
                 waits.remove(exchange);
             }
         }
+    }
+
+    /** The interrupt of a caller that is writing closes its connection, which says nothing about the server. */
+    private static boolean wasClosedHere(IOException failure) {
+        return failure instanceof ClosedChannelException || failure.getCause() instanceof ClosedChannelException;
     }
 
     private @Nullable String token() throws AttemptFailure {
