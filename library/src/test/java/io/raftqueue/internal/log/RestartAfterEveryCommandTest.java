@@ -2,6 +2,7 @@ package io.raftqueue.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -10,8 +11,10 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -24,6 +27,9 @@ import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.queue.Changes;
@@ -31,6 +37,7 @@ import io.raftqueue.internal.queue.DeadLetterMoves;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.RedrivePage;
+import io.raftqueue.internal.text.HeaderFilter;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -62,7 +69,7 @@ class RestartAfterEveryCommandTest {
     void everyBodyIsFoundAfterRestart() {
         for (long seed = 1; seed <= Integer.getInteger("seeds", 6); seed++) {
             Run run = new Run(seed);
-            for (int step = 0; step < 250; step++) {
+            for (int step = 0; step < 320; step++) {
                 try {
                     run.step();
                 } catch (RuntimeException | AssertionError e) {
@@ -182,8 +189,39 @@ class RestartAfterEveryCommandTest {
         private Command command() {
             if (random.nextInt(12) == 0) {
                 return redriveTask();
+            } else if (random.nextInt(6) == 0) {
+                return sharingCommand();
             }
             return random.nextInt(8) > 0 ? plainCommand() : new ClientCommand(++sessions, 1, 0, plainCommand());
+        }
+
+        /** Returns a command for tenants, outcomes, or the topic t, whose subscribers are s0 and s1. */
+        private Command sharingCommand() {
+            String subscriber = "s" + random.nextInt(2);
+            String queue = random.nextBoolean() ? subscriber : "q" + random.nextInt(3);
+            ReplicatedQueueStats stats = state.stats(queue);
+            long uid = stats == null ? 1 : stats.uid();
+            return switch (random.nextInt(16)) {
+                case 0, 1 -> new Subscribe("t", List.of(new Subscriber(subscriber, HeaderFilter.ALL, false)), true, 0);
+                case 2 -> new Unsubscribe("t", subscriber);
+                case 3, 4, 5 -> new Command.SendAll("t", List.of(message(), message()));
+                case 6, 7 ->
+                    new SendingCommand.SendEach(
+                            random.nextBoolean() ? "t" : queue,
+                            List.of(new SendingCommand.OutgoingMessage(
+                                    message().withHeaders(Map.of(ReservedHeaders.TENANT, "a")),
+                                    -1,
+                                    -1,
+                                    Scheduling.TENANT)));
+                case 8 -> new PurgeTenant(queue, "a", Long.MAX_VALUE, 2);
+                case 9 -> new Command.Configure(queue, Map.of(Setting.KEEP_OUTCOMES, 5_000L));
+                case 10 -> new LimitOutcomes(queue, random.nextBoolean() ? 200 : 1 << 20);
+                case 11 -> rewrite(queue, uid);
+                case 12, 13 -> new DeliveryCommand.Lease(queue, 3, 0, 2_000, 7, null, true, 0);
+                default ->
+                    new AckWithResults(
+                            new DeliveryCommand.Ack(queue, uid, recentDeliveries(uid)), List.of(0), List.of(message()));
+            };
         }
 
         private Command redriveTask() {

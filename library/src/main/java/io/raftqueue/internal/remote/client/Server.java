@@ -1,6 +1,5 @@
 package io.raftqueue.internal.remote.client;
 
-import java.nio.channels.ClosedChannelException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.command.CommandCodec;
@@ -18,6 +17,7 @@ import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
