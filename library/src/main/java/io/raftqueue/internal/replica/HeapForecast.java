@@ -27,7 +27,7 @@ final class HeapForecast {
     private long nextCheck;
     private long firstAt = -1;
     private long firstLive;
-    /** The latest estimate in the log. It is corrected if a larger sample shows that it was too low. */
+    /** The latest estimate in the log. It is corrected if a larger sample shows that it was off by a quarter. */
     private long logged;
 
     /**
@@ -61,7 +61,7 @@ final class HeapForecast {
         } else {
             growth = Math.max(0, (double) (live - firstLive) / (done - firstAt));
             long expected = live + (long) (growth * (end - done));
-            if (live > MEASURED_SHARE * max && expected > Math.max(max, logged + logged / 4)) {
+            if (live > MEASURED_SHARE * max && expected > max && Math.abs(expected - logged) > logged / 4) {
                 logged = expected;
                 LOG.warn("probably {}", advice(done, expected, 0));
             }
