@@ -636,7 +636,9 @@ class SameAccessEverywhereTest {
     @Test
     void movedDeadLettersNeedTheRoleForBothQueues() throws Exception {
         RaftQueue<String> queue = new Subject().queue;
-        queue.configure(settings -> settings.deadLetterQueue("payroll"));
+        // Other tests subscribe payroll to topics, which list their subscribers.
+        local("payroll-dead").configure(settings -> settings);
+        queue.configure(settings -> settings.deadLetterQueue("payroll-dead"));
         await().atMost(WAIT).until(() -> server.node.queueStats(queue.name()).dead() == 0);
         String path = "/queues/" + queue.name();
 
@@ -666,7 +668,7 @@ class SameAccessEverywhereTest {
                 "/dead/1/requeue?moved=true edited")) {
             assertThat(server.http("shop", "POST " + path + route)).isEqualTo(Outcome.DENIED);
         }
-        assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll");
+        assertThat(server.response("shop-only", "GET /overview").body()).doesNotContain("payroll-dead");
     }
 
     @Test
