@@ -64,7 +64,11 @@ class SimulationMutantsTest {
                 "queue/LeasedRuns",
                 "new HeadRun(List.of(next), 1, next.fetchBytes())",
                 "new HeadRun(List.of(next), 1, 0)"),
-        RUNS_ARE_FOUND_BY_A_SCAN(NODES, "queue/LeasedRuns", "queue.tracked.nextInRun(runEnd, next)", "next + 1"),
+        RUNS_ARE_FOUND_BY_A_SCAN(
+                "queue.CommandWorkTest#tenTimesTheSizeTakesAboutTenTimesTheWork",
+                "queue/LeasedRuns",
+                "queue.tracked.nextInRun(runEnd, next)",
+                "next + 1"),
         RUNS_IGNORE_THE_LIMITS_OF_A_TENANT(
                 NODES, "queue/LeasedRuns", "&& queue.tracked.allowance(tenant, time) > 0", ""),
         TENANTS_USE_NO_TOKENS(NODES, "queue/Tenants", "buckets.consume(tenant, messages, time);", ""),
