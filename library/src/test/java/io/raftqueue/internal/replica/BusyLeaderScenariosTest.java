@@ -228,7 +228,7 @@ class BusyLeaderScenariosTest {
     void singleCallerAfterBurstLingersOnce() {
         long baseline = awaitSoon(send(follower)::isDone);
         advance(SOON);
-        var burst = Stream.generate(() -> send(follower)).limit(8).toList();
+        var burst = Stream.generate(() -> send(follower)).limit(16).toList();
         awaitSoon(() -> burst.stream().allMatch(CompletableFuture::isDone));
         assertThat(awaitSoon(send(follower)::isDone)).isBetween(baseline + MILLI, baseline + 2 * MILLI);
         assertThat(awaitSoon(send(follower)::isDone)).isEqualTo(baseline);
