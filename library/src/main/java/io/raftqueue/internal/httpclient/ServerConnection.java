@@ -112,6 +112,7 @@ final class ServerConnection {
         out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
     }
 
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // its superclass has one
     private static final class ReadBuffer extends BufferedInputStream {
         ReadBuffer(InputStream in) {
             super(in, BUFFER_BYTES);
