@@ -212,7 +212,7 @@ class PrefetchTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 8, 1", "20, 8, 4", "20, 1, 1"})
+    @CsvSource({"1, 8, 1", "2, 8, 4", "20, 8, 4", "20, 1, 1"})
     void aDistantWorkerKeepsSeveralRequestsWaiting(int roundTripMillis, int concurrency, int requests) {
         SimulatedWorker worker = worker(WorkerOptions.of(concurrency), roundTripMillis, QUICK);
         for (int i = 0; i < 100; i++) {
