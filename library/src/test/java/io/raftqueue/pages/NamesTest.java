@@ -90,6 +90,7 @@ class NamesTest {
                         Page.of("library/docs/benchmarks.md"),
                         Page.of("library/docs/jgroups-raft.md")));
         assertThat(classes).containsKeys("ClientSession", "Consensus", "Applier");
+        classes.remove("JetStream"); // a product
         classes.keySet().removeIf(NamesTest::isClass);
         assertThat(classes).isEmpty();
     }
