@@ -13,4 +13,9 @@ public interface BatchProcessor {
 
     /** How long to wait for tasks before the next batch. */
     long idleNanos();
+
+    /** How many more commands it takes to start a batch before {@link #idleNanos} have passed; at least 1. */
+    default int awaitedCommands() {
+        return 1;
+    }
 }

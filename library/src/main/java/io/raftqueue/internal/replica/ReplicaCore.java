@@ -367,6 +367,11 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     }
 
     @Override
+    public int awaitedCommands() {
+        return session.awaitedCommands(now);
+    }
+
+    @Override
     public void configurationChanged(Configuration newest, long index, boolean isCommitted) {
         membership.configurationChanged(newest);
     }

@@ -12,12 +12,15 @@ final class BatchLinger {
     /** Fewer commands than this gain less from sharing entries than they lose by waiting. A delivery takes up to four. */
     private static final int MIN_CONCURRENCY = 12;
 
+    /** Splitting the callers into smaller halves gains less than the second entry costs. */
+    private static final int MIN_HALF = 32;
+
     private long sentAt;
     private long respondedAt;
 
     /**
-     * How long to wait for completed callers to submit again: as long as their response took, so that latency at most
-     * doubles.
+     * How long to wait for completed callers to submit again: as long as their response took, or twice that for many,
+     * whose requests queue up on their way here.
      */
     private long resubmitWindow;
 
@@ -38,21 +41,29 @@ final class BatchLinger {
     void onResponse(int outstanding, long batchSentAt, long now) {
         concurrency = now == respondedAt ? Math.max(concurrency, outstanding) : outstanding;
         respondedAt = now;
-        resubmitWindow = Math.min(MAX_LINGER_NANOS, now - batchSentAt);
+        resubmitWindow = Math.min(MAX_LINGER_NANOS, (concurrency < MIN_CONCURRENCY ? 1 : 2) * (now - batchSentAt));
     }
 
     /**
-     * Returns how long these commands wait for more; 0 to send them now. The first batch waits for half of the observed
-     * concurrency, and later ones until they are as large as those in flight. So one half is being written while the
-     * other half resubmits. A few callers never wait for each other.
+     * Returns how long these commands wait for more; 0 to send them now. A few callers never wait for each other.
      */
     long nanos(int waiting, int batchesInFlight, int commandsInFlight, long now) {
-        if (Math.max(concurrency, waiting + commandsInFlight) < MIN_CONCURRENCY) {
+        if (Math.max(concurrency, waiting + commandsInFlight) < MIN_CONCURRENCY
+                || waiting >= targetSize(batchesInFlight, commandsInFlight)) {
             return 0;
-        } else if (batchesInFlight == 0) {
-            return waiting >= concurrency / 2 ? 0 : remainingWindow(now);
         }
-        return waiting * batchesInFlight >= commandsInFlight ? 0 : Math.max(0, MAX_LINGER_NANOS - (now - sentAt));
+        return batchesInFlight == 0 ? remainingWindow(now) : Math.max(0, MAX_LINGER_NANOS - (now - sentAt));
+    }
+
+    /**
+     * Returns the number of commands that a batch waits for. The first waits for half of the observed concurrency, and
+     * later ones until they are as large as those in flight. So one half is being written while the other half
+     * resubmits. A smaller group shares one batch.
+     */
+    int targetSize(int batchesInFlight, int commandsInFlight) {
+        return batchesInFlight == 0
+                ? Math.max(concurrency / 2, Math.min(concurrency, MIN_HALF))
+                : (commandsInFlight + batchesInFlight - 1) / batchesInFlight;
     }
 
     /** Returns the time within which another batch is expected, or 0 if none is. */

@@ -60,8 +60,8 @@ public final class ClientSession {
     private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
     private static final int NONCE_BITS = 16;
-    /** Completing a few callers costs less than handing them to another thread. A send with a lease has three. */
-    private static final int COMPLETE_INLINE = 4;
+    /** Completing this many callers costs less than handing them to another thread. Under load, batches outgrow it. */
+    private static final int COMPLETE_INLINE = 32;
 
     /** A call that submits a command. */
     public static final class Submission extends OpenCall<Result> {
@@ -257,6 +257,14 @@ public final class ClientSession {
             return Long.MAX_VALUE;
         }
         return linger.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
+    }
+
+    /** Returns how many more commands would end the wait of {@link #lingerNanos}; 1 if there is no such wait. */
+    public int awaitedCommands(long now) {
+        long nanos = lingerNanos(now);
+        return nanos == 0 || nanos == Long.MAX_VALUE
+                ? 1
+                : linger.targetSize(inFlight.size(), commandsInFlight()) - waiting.size();
     }
 
     private boolean isHeld(Submission head) {

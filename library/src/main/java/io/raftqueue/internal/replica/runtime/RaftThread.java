@@ -61,6 +61,14 @@ final class RaftThread {
     @GuardedBy("lock")
     private long wakeAt;
 
+    /** The commands that may be queued before the next batch, which would only make them wait for each other. */
+    @GuardedBy("lock")
+    private int awaitedCommands = 1;
+
+    /** The commands in {@link #waiting}. Any other task counts as all that are awaited. */
+    @GuardedBy("lock")
+    private long queuedCommands;
+
     /** The exception thrown by an inline batch. */
     @GuardedBy("lock")
     private @Nullable Throwable failure;
@@ -112,11 +120,21 @@ final class RaftThread {
      *     already terminated
      */
     void execute(Runnable task, Runnable whenDropped) {
+        submit(task, whenDropped, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Like {@link #execute}, for a task that only submits commands. While the core lingers for more, the thread is not
+     * woken for each.
+     */
+    void submit(Runnable task, Runnable whenDropped, int commands) {
         lock.lock();
         try {
             if (!terminated) {
+                boolean wasDue = hasDueTasks();
                 waiting.add(new Work(task, whenDropped));
-                if (waiting.size() == 1 && idle != null) {
+                queuedCommands += commands;
+                if (!wasDue && hasDueTasks() && idle != null) {
                     taskAdded.signal();
                 }
                 return;
@@ -125,6 +143,11 @@ final class RaftThread {
             lock.unlock();
         }
         whenDropped.run();
+    }
+
+    @GuardedBy("lock")
+    private boolean hasDueTasks() {
+        return queuedCommands >= awaitedCommands;
     }
 
     /**
@@ -181,10 +204,12 @@ final class RaftThread {
     private void runInline(BatchProcessor core, Runnable task) {
         Throwable failed = null;
         long next = clock.nanoTime();
+        int awaited = 1;
         try {
             sampleClocks(core);
             task.run();
             next = endBatch(core);
+            awaited = core.awaitedCommands();
         } catch (Throwable e) {
             failed = e;
         }
@@ -192,7 +217,8 @@ final class RaftThread {
         try {
             idle = core;
             failure = failed;
-            if (!waiting.isEmpty() || next - wakeAt < 0 || clock.nanoTime() - wakeAt >= 0) {
+            awaitedCommands = awaited;
+            if (hasDueTasks() || next - wakeAt < 0 || clock.nanoTime() - wakeAt >= 0) {
                 taskAdded.signal();
             }
             wakeAt = next;
@@ -218,8 +244,9 @@ final class RaftThread {
             core.start();
             tickedAt = clock.nanoTime();
             long next = tickedAt;
+            int awaited = 1;
             while (!stopping) {
-                work = take(core, next).iterator();
+                work = take(core, next, awaited).iterator();
                 if (work.hasNext()) {
                     sampleClocks(core);
                 }
@@ -227,6 +254,7 @@ final class RaftThread {
                     work.next().task().run();
                 }
                 next = endBatch(core);
+                awaited = core.awaitedCommands();
             }
         } catch (Throwable e) {
             // From here on this node appends, acknowledges, votes and applies nothing.
@@ -267,13 +295,14 @@ final class RaftThread {
      *
      * @throws Throwable the exception thrown by an inline batch
      */
-    private List<Work> take(BatchProcessor core, long due) throws Throwable {
+    private List<Work> take(BatchProcessor core, long due, int awaited) throws Throwable {
         lock.lock();
         try {
             idle = core;
             wakeAt = due;
+            awaitedCommands = awaited;
             try {
-                while (wakeAt - clock.nanoTime() > 0 && waiting.isEmpty()) {
+                while (wakeAt - clock.nanoTime() > 0 && !hasDueTasks()) {
                     clock.awaitUntil(taskAdded, wakeAt);
                 }
             } finally {
@@ -291,6 +320,7 @@ final class RaftThread {
             waiting = spare;
             spare = taken;
             peerBytes = 0;
+            queuedCommands = 0;
             drained.signalAll();
             return taken;
         } finally {

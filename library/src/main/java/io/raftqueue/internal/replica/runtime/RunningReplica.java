@@ -237,7 +237,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     public CompletableFuture<Result> submit(Command submitted, long deadlineNanos, Consumer<@Nullable Result> late) {
         Command command = core.restrict(submitted);
         Growth growth = Growth.of(command, core::queueStats);
-        return enter(submission(command, growth, late, deadlineNanos), core.rejection(command, growth), core::submit);
+        Submission call = submission(command, growth, late, deadlineNanos);
+        if (admit(call, core.rejection(command, growth))) {
+            stack.raft.submit(() -> core.submit(call), () -> onDropped(call), 1);
+        }
+        return call.caller;
     }
 
     private Submission submission(Command command, Growth growth, Consumer<@Nullable Result> late, long deadlineNanos) {
@@ -264,7 +268,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
             admitted.forEach(this::onDropped);
             throw e;
         }
-        stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::onDropped));
+        stack.raft.submit(
+                () -> admitted.forEach(core::submit), () -> admitted.forEach(this::onDropped), admitted.size());
         return results;
     }
 

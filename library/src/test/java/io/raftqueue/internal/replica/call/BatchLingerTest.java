@@ -40,11 +40,28 @@ class BatchLingerTest {
     }
 
     @Test
-    void lingersOneRoundTripForHalfOfPreviousBatch() {
-        linger.onResponse(64, 0, MILLI);
-        assertThat(linger.nanos(31, 0, 0, MILLI + MILLI / 4)).isEqualTo(MILLI - MILLI / 4);
-        assertThat(linger.nanos(32, 0, 0, MILLI + MILLI / 4)).isZero();
+    void lingersTwoRoundTripsForHalfOfALargeGroup() {
+        linger.onResponse(128, MILLI / 2, MILLI);
+        assertThat(linger.nanos(63, 0, 0, MILLI + MILLI / 4)).isEqualTo(MILLI - MILLI / 4);
+        assertThat(linger.nanos(64, 0, 0, MILLI + MILLI / 4)).isZero();
         assertThat(linger.nanos(1, 0, 0, 2 * MILLI)).isZero();
+    }
+
+    @Test
+    void smallGroupSharesOneBatch() {
+        linger.onResponse(30, 0, MILLI);
+
+        assertThat(linger.nanos(29, 0, 0, MILLI)).isPositive();
+        assertThat(linger.nanos(30, 0, 0, MILLI)).isZero();
+    }
+
+    @Test
+    void laterBatchWaitsUntilItIsAsLargeAsThoseInFlight() {
+        linger.onSent(0);
+
+        assertThat(linger.targetSize(2, 41)).isEqualTo(21);
+        assertThat(linger.nanos(20, 2, 41, MILLI)).isPositive();
+        assertThat(linger.nanos(21, 2, 41, MILLI)).isZero();
     }
 
     @Test
@@ -55,9 +72,9 @@ class BatchLingerTest {
 
     @Test
     void batchesCompletedTogetherCountAsOne() {
-        linger.onResponse(64, 0, MILLI);
+        linger.onResponse(128, 0, MILLI);
         linger.onResponse(32, 0, MILLI);
-        assertThat(linger.nanos(16, 0, 0, MILLI)).isPositive();
+        assertThat(linger.nanos(32, 0, 0, MILLI)).isPositive();
     }
 
     @Test
