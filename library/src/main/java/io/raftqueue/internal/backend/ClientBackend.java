@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A backend that is served by remote servers, and so learns only what it asks them for. */
 public interface ClientBackend extends QueueBackend {
+    /** From this round-trip time on, a message would notice that no request is waiting at the server. */
+    long DISTANT_NANOS = 2_000_000;
+
     /**
      * Registers interest in an empty queue, so that new messages are reported through {@link #onArrival}. Never blocks.
      *

@@ -97,7 +97,7 @@ public final class ConnectionPool implements AutoCloseable {
         return send(request, newTimeout(progressTimeoutMillis, serverWaitMillis));
     }
 
-    RequestTimeout newTimeout(int progressTimeoutMillis, long serverWaitMillis) {
+    RequestTimeout newTimeout(long progressTimeoutMillis, long serverWaitMillis) {
         return new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER);
     }
 
@@ -250,7 +250,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Extends the timeout of a silent request if its server responds on another connection. */
     private void probe(ServerConnection silent, RequestTimeout timeout) {
-        var probeTimeout = new RequestTimeout(watchdog, timeout.progressMillis(), 0, Watchdog.NEVER);
+        RequestTimeout probeTimeout = newTimeout(timeout.progressMillis(), 0);
         try {
             ServerConnection connection = connect(silent.address(), silent.proxy(), probeTimeout);
             try {

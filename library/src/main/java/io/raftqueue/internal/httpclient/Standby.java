@@ -14,7 +14,7 @@ public final class Standby {
     public static final int MAX_BODY_BYTES = 4 << 10;
 
     private final ConnectionPool pool;
-    final ServerConnection connection;
+    private final ServerConnection connection;
     final long since;
 
     /** Non-null once a request has been accepted. */
@@ -73,6 +73,12 @@ public final class Standby {
             cancelled = true;
         }
         pool.discard(connection);
+    }
+
+    /** Returns the connection to its pool, instead of {@link #await}. No other thread may have been given this standby. */
+    public void release() {
+        pool.onStandbyEnded(this);
+        pool.release(connection, true); // if it was cancelled meanwhile, the next user finds it closed
     }
 
     /**

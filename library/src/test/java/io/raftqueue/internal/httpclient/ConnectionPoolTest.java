@@ -117,6 +117,17 @@ class ConnectionPoolTest {
     }
 
     @Test
+    void releasedStandbyLeavesItsConnectionIdle() throws Exception {
+        try (Socket client = connect()) {
+            pool.standBy().release();
+            var body = threads.submit(() -> get(pool, LONG_TIMEOUT_MILLIS, 0));
+            respond(client, HELLO);
+
+            assertThat(body.get()).isEqualTo("hello");
+        }
+    }
+
+    @Test
     void standbyWritesNothingAfterUnsolicitedBytes() throws Exception {
         try (Socket client = connect()) {
             Standby standby = pool.standBy();

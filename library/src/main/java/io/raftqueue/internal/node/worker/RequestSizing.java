@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
+import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.command.DeliveryCommand;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The part of {@link WorkerMachine} that divides the messages that it wants into requests, by what the last response
@@ -10,9 +10,6 @@ import java.util.concurrent.TimeUnit;
 final class RequestSizing {
     /** The number of requests that a worker's capacity is divided into. */
     private static final int SHARES = 4;
-
-    /** From this round-trip time on, a message would notice that no request is waiting at the server. */
-    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private enum Supply {
         UNKNOWN,
@@ -72,7 +69,10 @@ final class RequestSizing {
         int size;
         if (isDrained() && leasesBehindAcks()) {
             size = inFlight == 0 ? wanted : 0;
-        } else if (isDrained() && concurrency > 1 && batchSize == 1 && prefetch.roundTripNanos() >= DISTANT_NANOS) {
+        } else if (isDrained()
+                && concurrency > 1
+                && batchSize == 1
+                && prefetch.roundTripNanos() >= ClientBackend.DISTANT_NANOS) {
             // While one response and its successor travel, another request is waiting at the server.
             int missing = SHARES - inFlight;
             size = missing <= 0 ? 0 : (wanted + missing - 1) / missing;

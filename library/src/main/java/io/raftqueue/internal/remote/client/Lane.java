@@ -162,6 +162,10 @@ final class Lane {
                 && nanosUntilReady(order, false, now) == 0;
     }
 
+    boolean needsReader(int server) {
+        return isIdle() && (reader == null || reader.server != server);
+    }
+
     /** Whether nothing is queued or in flight, and the next call will be sent alone. */
     boolean expectsLoneCall() {
         return isIdle() && expected == 1 && unfenced == null;

@@ -299,24 +299,32 @@ final class RequestSender {
         return request;
     }
 
+    /** Takes the connection without the lock, because that may check its socket or start a DNS lookup. */
     private @Nullable LaneReader becomeReader(Lane lane) {
+        int server = servers.current();
+        Standby connection = needsReader(lane, server) ? servers.standBy(server) : null;
+        if (connection == null) {
+            return null;
+        }
         lock.lock();
         try {
-            int server = servers.current();
-            if (isStopped()
-                    || !order.carriesSmallCalls(lane)
-                    || !lane.isIdle()
-                    || (lane.reader != null && lane.reader.server == server)) {
-                return null;
-            }
-            Standby connection = servers.standBy(server);
-            if (connection == null) {
+            if (!needsReader(lane, server)) {
+                connection.release();
                 return null;
             } else if (lane.reader != null) {
                 lane.reader.connection.cancel();
             }
             lane.reader = new LaneReader(connection, server);
             return lane.reader;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean needsReader(Lane lane, int server) {
+        lock.lock();
+        try {
+            return !isStopped() && order.carriesSmallCalls(lane) && lane.needsReader(server);
         } finally {
             lock.unlock();
         }

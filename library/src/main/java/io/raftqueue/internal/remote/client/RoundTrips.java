@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.ClientBackend;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -59,7 +60,7 @@ final class RoundTrips {
 
     /** Whether the network or the disks are slow enough that overlapping small requests reduce latency. */
     boolean isDistant() {
-        return nanos >= 2 * LIGHT_INTERVAL_NANOS;
+        return nanos >= ClientBackend.DISTANT_NANOS;
     }
 
     /**

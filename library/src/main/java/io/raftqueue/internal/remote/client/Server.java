@@ -18,7 +18,10 @@ import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,6 +68,9 @@ final class Server implements AutoCloseable {
 
     /** The long polls in flight. */
     private final Set<Exchange> waits = ConcurrentHashMap.newKeySet();
+
+    /** The headers of all requests, once the first has validated the token. Null if the token can change. */
+    private volatile @Nullable List<String> fixedHeaders;
 
     private volatile long downgradedUntil;
     private volatile long retryAt;
@@ -156,33 +162,38 @@ final class Server implements AutoCloseable {
 
     /** Whether {@link #write} is possible. The caller's thread must not run the application's token supplier. */
     boolean acceptsWritesByCallers() {
-        return token instanceof FixedToken && !isLegacy();
+        return fixedHeaders != null && !isLegacy();
     }
 
     /** Writes a small request for the thread that reads this connection, which then calls {@link #send}. Never blocks. */
     void write(Standby connection, ClientRequest request, @Nullable UUID cluster, int timeoutMillis) {
-        String bearerToken = token.get();
         byte[] body = request.encode(ClientRequest.VERSION, cluster);
-        connection.write(toHttp(bearerToken == null ? null : bearerToken.strip(), body), timeoutMillis);
+        connection.write(toHttp(Objects.requireNonNull(fixedHeaders), body), timeoutMillis);
     }
 
-    private static HttpRequest toHttp(@Nullable String bearerToken, byte[] body) {
-        List<String> headers = bearerToken == null
-                ? HEADERS
-                : List.of(
-                        "Content-Type",
-                        BYTES,
-                        ClientRequest.LEVEL_HEADER,
-                        LEVEL,
-                        "Authorization",
-                        "Bearer " + bearerToken);
+    private static HttpRequest toHttp(List<String> headers, byte[] body) {
         return new HttpRequest("POST", "/client", headers, body);
+    }
+
+    private List<String> headers() throws AttemptFailure {
+        List<String> headers = fixedHeaders;
+        if (headers == null) {
+            headers = new ArrayList<>(HEADERS);
+            String bearerToken = token();
+            if (bearerToken != null) {
+                Collections.addAll(headers, "Authorization", "Bearer " + bearerToken);
+            }
+            if (token instanceof FixedToken) {
+                fixedHeaders = headers;
+            }
+        }
+        return headers;
     }
 
     private HttpReply post(
             Exchange exchange, ClientRequest request, int version, @Nullable UUID cluster, int timeoutMillis)
             throws AttemptFailure {
-        HttpRequest http = toHttp(token(), request.encode(version, cluster));
+        HttpRequest http = toHttp(headers(), request.encode(version, cluster));
         if (!exchange.beginIo(Thread.currentThread())) {
             throw new AttemptFailure(AttemptFailure.Kind.ABORTED, "aborted", false);
         }
