@@ -22,7 +22,7 @@ public final class Standby {
 
     /** Whether it has ended without a request. */
     @GuardedBy("this")
-    private boolean cancelled;
+    private boolean ended;
 
     Standby(ConnectionPool pool, ServerConnection connection, long since) {
         this.pool = pool;
@@ -44,7 +44,7 @@ public final class Standby {
         }
         RequestTimeout started = pool.newTimeout(progressTimeoutMillis, 0);
         synchronized (this) {
-            if (cancelled) {
+            if (ended) {
                 return;
             }
             timeout = started;
@@ -66,19 +66,26 @@ public final class Standby {
 
     /** Ends the wait, unless a request has been accepted. Any thread may call it. */
     public void cancel() {
-        synchronized (this) {
-            if (timeout != null) {
-                return;
-            }
-            cancelled = true;
+        if (tryEnd()) {
+            pool.discard(connection);
         }
-        pool.discard(connection);
+    }
+
+    /** Returns true to at most one thread, which then owns the connection. */
+    private synchronized boolean tryEnd() {
+        if (ended || timeout != null) {
+            return false;
+        }
+        ended = true;
+        return true;
     }
 
     /** Returns the connection to its pool, instead of {@link #await}. No other thread may have been given this standby. */
     public void release() {
         pool.onStandbyEnded(this);
-        pool.release(connection, true); // if it was cancelled meanwhile, the next user finds it closed
+        if (tryEnd()) {
+            pool.release(connection, true);
+        }
     }
 
     /**
