@@ -49,7 +49,7 @@ class ClientSessionTest {
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final OpenCalls calls = core.calls;
-    private final ClientSession session = new CoreSessionHost(core) {
+    private final CoreSessionHost host = new CoreSessionHost(core) {
         @Override
         public boolean canForward() {
             return open;
@@ -59,7 +59,8 @@ class ClientSessionTest {
         public void forward(Forward batch) {
             forwarded.add(CommandCodec.decode(batch.batch()));
         }
-    }.newSession(ClientSession.epochOf(100, 7));
+    };
+    private final ClientSession session = host.newSession(ClientSession.epochOf(100, 7));
 
     private CompletableFuture<Result> send(String text, long deadline) {
         CompletableFuture<Result> caller = new CompletableFuture<>();
@@ -168,6 +169,65 @@ class ClientSessionTest {
         assertThat(serials()).isEmpty();
         session.pump(MILLI / 4 + 2 * MILLI);
         assertThat(serials()).as("two milliseconds after the last").containsExactly(3L);
+    }
+
+    @Test
+    void awaitedCommandsAreExactlyThoseThatEndTheLinger() {
+        assertThat(session.awaitedCommands(0)).as("nothing is queued").isOne();
+        for (int i = 0; i < 12; i++) {
+            send("first" + i, SECOND);
+        }
+        assertThat(session.awaitedCommands(0)).as("a batch is due").isOne();
+        session.pump(0);
+        assertThat(session.awaitedCommands(0)).as("nothing is queued").isOne();
+
+        send("second", SECOND);
+        assertThat(session.awaitedCommands(2 * MILLI))
+                .as("the linger has ended")
+                .isOne();
+        open = false;
+        assertThat(session.awaitedCommands(0)).as("there is no leader").isOne();
+        open = true;
+        for (int missing = 11; missing > 0; missing--) {
+            assertThat(session.awaitedCommands(0)).isEqualTo(missing);
+            assertThat(session.lingerNanos(0)).isPositive();
+            send("second" + missing, SECOND);
+        }
+        assertThat(session.lingerNanos(0)).isZero();
+    }
+
+    /** The completion of a fetch copies and encodes up to 4 MiB of cached bodies. */
+    @Test
+    void raftThreadCompletesManySendsButFewFetches() {
+        Result leased = new Result.Leased(7, 1, 16, 7, 1, 1, 9, 1_000);
+        Result taken = new Result.Taken(7, 1, 16);
+
+        assertThat(completesInline(32, SENT)).isTrue();
+        assertThat(completesInline(33, SENT)).isFalse();
+        assertThat(completesInline(32, new Result.Taken(7, 1, 0))).isTrue();
+        assertThat(completesInline(32, new Result.Leased(7, 1, 0, 7, 1, 1, 9, 1_000)))
+                .isTrue();
+        for (Result fetched : List.of(leased, taken, Result.Runs.of(List.of(leased, leased)))) {
+            assertThat(completesInline(4, fetched)).as("4 of %s", fetched).isTrue();
+            assertThat(completesInline(5, fetched)).as("5 of %s", fetched).isFalse();
+        }
+    }
+
+    private boolean completesInline(int count, Result result) {
+        List<Runnable> handedOver = new ArrayList<>();
+        var own = new ClientSession(
+                host, IsolatedCore.SELF, 1, core.membership.formatLevels(), core.heap, handedOver::add);
+        List<CompletableFuture<Result>> callers = new ArrayList<>();
+        while (callers.size() < count) {
+            var call = new Submission(new Command.Purge("q"), new CompletableFuture<>(), lateResults::add, SECOND, 0);
+            callers.add(call.caller);
+            own.add(call);
+        }
+        own.pump(0);
+        own.onApplied(1, Collections.nCopies(count, result));
+        handedOver.forEach(Runnable::run);
+        assertThat(callers).allSatisfy(caller -> assertThat(caller).isCompletedWithValue(result));
+        return handedOver.isEmpty();
     }
 
     /**

@@ -63,6 +63,9 @@ public final class ClientSession {
     /** Completing this many callers costs less than handing them to another thread. Under load, batches outgrow it. */
     private static final int COMPLETE_INLINE = 32;
 
+    /** Likewise for results with messages, each of whose callers may copy and encode megabytes of cached bodies. */
+    private static final int COMPLETE_INLINE_FETCHES = 4;
+
     /** A call that submits a command. */
     public static final class Submission extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
@@ -477,7 +480,7 @@ public final class ClientSession {
             } else {
                 lastCompletedSentAt = batch.sentAt;
                 host.recordCommit(batch.submissions.get(0).since);
-                Executor executor = results.size() <= COMPLETE_INLINE ? Runnable::run : completions;
+                Executor executor = isCheapToComplete(results) ? Runnable::run : completions;
                 executor.execute(() -> complete(batch.submissions, results));
             }
         }
@@ -485,6 +488,23 @@ public final class ClientSession {
             lastCompletedSentAt = 0; // or the time until the next call would count as this batch's latency
             responseNanos = 0;
         }
+    }
+
+    private static boolean isCheapToComplete(List<Result> results) {
+        if (results.size() > COMPLETE_INLINE) {
+            return false;
+        }
+        int fetches = 0;
+        for (Result result : results) {
+            fetches += hasMessages(result) ? 1 : 0;
+        }
+        return fetches <= COMPLETE_INLINE_FETCHES;
+    }
+
+    private static boolean hasMessages(Result result) {
+        return result instanceof Result.Runs
+                || (result instanceof Result.Taken taken && taken.count() > 0)
+                || (result instanceof Result.Leased leased && leased.count() > 0);
     }
 
     /** Returns the log's range for the bodies of taken messages. */
