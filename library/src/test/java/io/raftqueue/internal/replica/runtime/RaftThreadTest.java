@@ -9,21 +9,27 @@ import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.time.ForwardingClock;
+import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Condition;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A reader thread that runs a batch inline must be indistinguishable from the Raft thread. */
 @Timeout(120)
@@ -195,6 +201,175 @@ class RaftThreadTest implements BatchProcessor {
                 () -> {});
 
         assertThat(ticksBetween.join()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lastAwaitedCommandStartsTheBatch(boolean inline) {
+        try (var core = new LingeringCore(inline)) {
+            core.suspendTimer();
+            core.submit(1);
+
+            core.awaitRan(4);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void otherTaskEndsTheLinger(boolean inline) {
+        try (var core = new LingeringCore(inline)) {
+            core.suspendTimer();
+            core.thread.executeInline(() -> {});
+
+            core.awaitRan(3);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deadlineEndsTheLinger(boolean inline) {
+        try (var core = new LingeringCore(inline)) {
+            core.time.advance(LingeringCore.LINGER.minusNanos(1));
+            core.assertStillLingers();
+            core.time.advance(Duration.ofNanos(1));
+
+            core.awaitRan(3);
+        }
+    }
+
+    @Test
+    void commandsThatArriveDuringAnInlineBatchStartTheNext() {
+        try (var core = new LingeringCore(false)) {
+            core.submit(1);
+            core.awaitRan(4);
+            core.suspendTimer();
+
+            core.thread.executeInline(() -> core.submit(4));
+
+            core.awaitRan(8);
+        }
+    }
+
+    @Test
+    void stopRunsTheLingeringCommands() {
+        var core = new LingeringCore(false);
+        core.suspendTimer();
+
+        core.close();
+
+        assertThat(core.ran).hasValue(3);
+    }
+
+    /** A core that awaits four commands, of which three are queued at first. Its time stands still. */
+    private static final class LingeringCore implements BatchProcessor, AutoCloseable {
+        static final Duration LINGER = Duration.ofMillis(2);
+
+        final ManualClock time = new ManualClock();
+        final AtomicInteger ran = new AtomicInteger();
+        private final AtomicInteger waits = new AtomicInteger();
+        private volatile int awaited = 1;
+        private volatile boolean timerSuspended;
+        private volatile boolean awaitsSignal;
+
+        private final Clock clock = new ForwardingClock(time) {
+            @Override
+            @SuppressWarnings("WaitNotInLoop") // the caller loops
+            public void awaitUntil(Condition condition, long deadline) throws InterruptedException {
+                waits.incrementAndGet();
+                if (timerSuspended) {
+                    awaitsSignal = true;
+                    condition.await();
+                } else {
+                    super.awaitUntil(condition, deadline);
+                }
+            }
+        };
+
+        final RaftThread thread = new RaftThread(clock, MemoryLimits.ofThisProcess(), e -> {
+            throw new AssertionError(e);
+        });
+
+        /** @param inline whether the batch that begins the linger runs on the calling thread */
+        LingeringCore(boolean inline) {
+            thread.start(DaemonThreads.named("raftqueue-raft-lingering"), this);
+            awaitIdle();
+            var ranOn = new CompletableFuture<Thread>();
+            Runnable linger = () -> {
+                awaited = 4;
+                ranOn.complete(Thread.currentThread());
+            };
+            if (inline) {
+                thread.executeInline(linger);
+            } else {
+                thread.execute(linger, () -> {});
+            }
+            assertThat(ranOn.join().equals(Thread.currentThread())).isEqualTo(inline);
+            awaitIdle();
+            submit(1);
+            submit(2);
+            assertStillLingers();
+        }
+
+        void submit(int commands) {
+            thread.submit(() -> ran.addAndGet(commands), () -> {}, commands);
+        }
+
+        private static void awaitUntil(Callable<Boolean> condition) {
+            await().pollInterval(Duration.ofMillis(1)).until(condition);
+        }
+
+        /** Returns when the thread has looked for work since this call, and waits again. */
+        private void awaitIdle() {
+            int before = waits.get();
+            awaitUntil(() -> waits.get() > before + 1);
+        }
+
+        void assertStillLingers() {
+            awaitIdle();
+            assertThat(ran).hasValue(0);
+        }
+
+        /** From here on only a signal wakes the thread. The polling of a manual clock would hide a missing one. */
+        void suspendTimer() {
+            timerSuspended = true;
+            awaitUntil(() -> awaitsSignal);
+        }
+
+        void awaitRan(int commands) {
+            awaitUntil(() -> ran.get() == commands);
+        }
+
+        @Override
+        public void start() {}
+
+        @Override
+        public ClockSample sampleClocks() {
+            return new ClockSample(time.nanoTime(), time.currentTimeMillis(), ClockSample.Stall.NONE);
+        }
+
+        @Override
+        public void tick() {}
+
+        @Override
+        public void endOfBatch() {}
+
+        @Override
+        public long idleNanos() {
+            return awaited == 1 ? Long.MAX_VALUE : LINGER.toNanos();
+        }
+
+        @Override
+        public int awaitedCommands() {
+            return awaited;
+        }
+
+        /** Stops on another thread, so that a missing signal fails the test instead of blocking it. */
+        @Override
+        public void close() {
+            Thread stopper = DaemonThreads.named("stopper").newThread(thread::stop);
+            stopper.start();
+            awaitUntil(() -> !stopper.isAlive());
+        }
     }
 
     /** The caller of {@code stop} closes the log next. */
