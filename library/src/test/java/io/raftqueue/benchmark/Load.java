@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 public final class Load {
     private static final int MAX_SAMPLES = 1 << 20;
 
-    private static final long REPORT_GAP_NANOS = 50_000_000;
+    private static final long REPORT_GAP_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(Long.getLong("benchmark.gapMillis", 1_000));
 
     private final Semaphore free;
     private final int window;
@@ -116,7 +117,7 @@ public final class Load {
         });
     }
 
-    /** Records a gap, and prints long ones with a timestamp so that they can be found in a flight recording. */
+    /** Prints a gap above {@code -Dbenchmark.gapMillis} with its time, so that it can be found in a flight recording. */
     private void recordGap(long nanos) {
         longestGap.accumulate(nanos);
         if (nanos > REPORT_GAP_NANOS) {
