@@ -153,41 +153,47 @@ class FailingNeighborIT {
 
     @Test
     void consumersNackTheRunsOfInterleavedGroups() throws Exception {
-        RaftQueue<byte[]> failing = neighbor.queue("failing", PayloadCodec.bytes());
-        for (int first = 0; first < MESSAGES; first += BATCH) {
-            failing.sendAll(
-                    IntStream.range(first, first + BATCH)
-                            .mapToObj(number -> ByteBuffer.allocate(SMALL_BYTES)
-                                    .putInt(number)
-                                    .array())
-                            .toList(),
-                    payload -> SendOptions.none()
-                            .group("g" + ByteBuffer.wrap(payload).getInt() % (MESSAGES / RUN_LENGTH)));
-        }
-        List<List<String>> leases = new ArrayList<>();
-        for (int leased = 0;
-                leased < MESSAGES;
-                leased += leases.get(leases.size() - 1).size()) {
-            leases.add(receipts(failing.pipelined()
-                    .leaseAsync(BATCH, PATIENCE, PATIENCE)
-                    .get()
-                    .all()));
-        }
+        prepareNacks("warm-up", MESSAGES / 5).run();
 
-        measure("the nacks", () -> {
-            List<Callable<Void>> consumers = IntStream.range(0, CONSUMERS)
-                    .<Callable<Void>>mapToObj(consumer -> () -> nackEveryNth(failing, leases, consumer))
-                    .toList();
-            for (Future<Void> consumer : threads.invokeAll(consumers)) {
-                consumer.get();
-            }
-        });
+        measure("the nacks", prepareNacks("failing", MESSAGES));
 
         assertThat(neighbor.queues())
                 .filteredOn(queue -> queue.name().equals("failing"))
                 .singleElement()
                 .satisfies(queue -> assertThat(queue.delayed()).isEqualTo(MESSAGES));
         verify();
+    }
+
+    /** Sends and leases the messages, and returns the phase that nacks them. */
+    private Phase prepareNacks(String name, int messages) throws Exception {
+        RaftQueue<byte[]> queue = neighbor.queue(name, PayloadCodec.bytes());
+        for (int first = 0; first < messages; first += BATCH) {
+            queue.sendAll(
+                    IntStream.range(first, first + BATCH)
+                            .mapToObj(number -> ByteBuffer.allocate(SMALL_BYTES)
+                                    .putInt(number)
+                                    .array())
+                            .toList(),
+                    payload -> SendOptions.none()
+                            .group("g" + ByteBuffer.wrap(payload).getInt() % (messages / RUN_LENGTH)));
+        }
+        List<List<String>> leases = new ArrayList<>();
+        for (int leased = 0;
+                leased < messages;
+                leased += leases.get(leases.size() - 1).size()) {
+            leases.add(receipts(queue.pipelined()
+                    .leaseAsync(BATCH, PATIENCE, PATIENCE)
+                    .get()
+                    .all()));
+        }
+        return () -> {
+            List<Callable<Void>> consumers = IntStream.range(0, CONSUMERS)
+                    .<Callable<Void>>mapToObj(consumer -> () -> nackEveryNth(queue, leases, consumer))
+                    .toList();
+            for (Future<Void> consumer : threads.invokeAll(consumers)) {
+                consumer.get();
+            }
+        };
     }
 
     private static Void nackEveryNth(RaftQueue<byte[]> queue, List<List<String>> leases, int first) throws Exception {
@@ -230,9 +236,12 @@ class FailingNeighborIT {
         return System.nanoTime() - start;
     }
 
-    /** The longest of many sends grows with their time, so the comparison lasts as long as the phases did. */
+    /**
+     * The longest of many sends grows with their time, so the comparison lasts as long as the phases did. It must also be
+     * long enough to include garbage collections, or its result would halve by chance.
+     */
     private void verify() {
-        long alone = longestSendFor(phaseNanos);
+        long alone = longestSendFor(Math.max(phaseNanos, WARM_UP.toNanos()));
         System.out.printf(Locale.ROOT, "longest send without the failures: %.1f ms%n", alone / 1e6);
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).isAlive()).isTrue();
