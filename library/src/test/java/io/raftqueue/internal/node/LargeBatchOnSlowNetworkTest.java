@@ -34,13 +34,17 @@ class LargeBatchOnSlowNetworkTest {
         try (var cluster =
                 new ClusterFixture(directory, 3).withBandwidth(BYTES_PER_SECOND).startAll()) {
             List<RaftNode> nodes = cluster.nodes();
-            String term = term(nodes.get(0));
+            RaftNode leader = cluster.node(cluster.awaitLeader());
+            List<RaftNode> followers = nodes.stream()
+                    .filter(node -> !node.id().equals(leader.id()))
+                    .toList();
+            String term = term(leader); // a follower may not have heard of the first election yet
             // Through the leader, then through a follower, which must forward the batch first.
-            for (RaftNode node : nodes.subList(0, 2)) {
+            for (RaftNode node : List.of(leader, followers.get(0))) {
                 RaftQueue<byte[]> queue = node.queue("q", PayloadCodec.bytes()).withTimeout(Duration.ofSeconds(60));
                 CompletableFuture<List<Long>> batch =
                         queue.sendAllAsync(Collections.nCopies(MESSAGES, new byte[1 << 20]));
-                RaftQueue<byte[]> beside = nodes.get(2).queue("small", PayloadCodec.bytes());
+                RaftQueue<byte[]> beside = followers.get(1).queue("small", PayloadCodec.bytes());
                 while (!batch.isDone()) {
                     beside.withTimeout(Duration.ofSeconds(20)).send(new byte[100]);
                 }
