@@ -14,6 +14,7 @@ import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.command.Rewrite;
 import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.SendingCommand;
@@ -88,6 +89,18 @@ public final class StateInvariants {
     /** Returns the encoded bytes in a body queue from its oldest live body on, which the log cannot free. */
     public long retainedBytes(long bodyQueue) {
         return retained.getOrDefault(bodyQueue, 0L);
+    }
+
+    /** Returns the encoded bytes of the results that the sessions may cache: those of each member's last batches. */
+    public long cachedResultBytes() {
+        long bytes = 0;
+        for (Session session : state.sessions().values()) {
+            for (int age = 0; age < Session.MAX_CACHED_RESULTS; age++) {
+                List<Result> results = session.resultsFor(session.lastSerial() - age);
+                bytes += results == null ? 0 : ResultCodec.encode(results).length;
+            }
+        }
+        return bytes;
     }
 
     /** Returns the number of redrives that completed after they had selected dead letters. */

@@ -421,10 +421,13 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
     }
 
-    /** The records of acknowledged and moved messages are kept for twenty minutes, and those of ended redrives permanently. */
+    /**
+     * The records of acknowledged and moved messages are kept for twenty minutes, and those of ended redrives
+     * permanently. An idle member's last results stay cached, and one lease of scattered messages takes kilobytes.
+     */
     @Override
     public long recordBytes() {
-        return 2_000 + 10L * valueByDelivery.size();
+        return 2_000 + 10L * valueByDelivery.size() + invariants.cachedResultBytes();
     }
 
     @Override
