@@ -51,9 +51,6 @@ public final class StateInvariants {
     private static final long MAX_OWN_BYTES = 1 << 20;
     private static final long MAX_REDRIVE_BYTES = 256 << 10;
 
-    /** Room for the headers that a move adds to a dead letter. */
-    private static final int HISTORY_BYTES = 200;
-
     private record Location(long bodyQueue, long body) {}
 
     private record MessageId(long queueUid, long id) {}
@@ -292,21 +289,22 @@ public final class StateInvariants {
     /** The cleaner, the mover of dead letters and redrives share the log with senders, so each command is small. */
     private void checkOwnCommand(Command command) {
         List<Rewritten> copies = copies(command);
-        long bytes = 0;
+        long logBytes = 0;
         for (Rewritten copy : copies) {
             MessageBody original = body(copy.bodyQueue(), copy.body());
-            require(bytes < MAX_OWN_BYTES, "size: " + command.tag() + " continues after " + bytes + " bytes");
+            require(logBytes < MAX_OWN_BYTES, "size: " + command.tag() + " continues after " + logBytes + " bytes");
             require(
                     original != null
                             && (command instanceof Rewrite
                                     ? original.equals(copy.content())
                                     : Redrive.withoutHistory(original).equals(Redrive.withoutHistory(copy.content()))),
                     "body: " + command.tag() + " changes message " + copy.id());
-            bytes += size(copy.content()) - (command instanceof MoveDeadLetters ? HISTORY_BYTES : 0);
+            logBytes += original == null ? 0 : MessageCodec.encodedSize(original);
         }
         require(copies.size() <= MAX_OWN_MESSAGES, "size: " + command.tag() + " has " + copies.size() + " bodies");
         if (command instanceof RedriveStep step) {
             require(step.examined() <= MAX_OWN_MESSAGES, "size: a redrive examines " + step.examined() + " at once");
+            long bytes = copies.stream().mapToLong(copy -> size(copy.content())).sum();
             require(copies.size() == 1 || bytes <= MAX_REDRIVE_BYTES, "size: a redrive moves " + bytes + " bytes");
         }
     }
