@@ -9,6 +9,7 @@ import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MetadataLimits;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Subscribe;
@@ -54,8 +55,12 @@ public final class CommandChecks {
         if (command instanceof Command.PutBack) {
             return; // size limits are for new messages: these may be older than a lowered limit
         }
+        String violation = MetadataLimits.violation(command);
+        if (violation != null) {
+            throw new MessageTooLargeException("not applied: " + violation);
+        }
         long all = 0;
-        for (int i = 0; i < command.bodies(); i++) {
+        for (int i = 0; i < command.bodies() && MetadataLimits.hasPayloads(command); i++) {
             int size = command.body(i).size();
             all += size;
             if (size > options.maxMessageBytes() && i >= command.unwrap().bodies()) {

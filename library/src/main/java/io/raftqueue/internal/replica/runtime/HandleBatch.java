@@ -4,6 +4,7 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.MetadataLimits;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.ResultCodec;
 import java.util.ArrayList;
@@ -28,8 +29,12 @@ final class HandleBatch {
             if (command.isInternal()) {
                 return new IllegalArgumentException("not applied: only the node itself may submit " + command.tag());
             }
+            String violation = MetadataLimits.violation(command);
+            if (violation != null) {
+                return new MessageTooLargeException("not applied: " + violation);
+            }
             long all = 0;
-            for (int i = 0; i < command.bodies(); i++) {
+            for (int i = 0; i < command.bodies() && MetadataLimits.hasPayloads(command); i++) {
                 int size = command.body(i).size();
                 all += size;
                 if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {

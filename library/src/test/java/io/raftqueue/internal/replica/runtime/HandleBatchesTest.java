@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.raft.RaftHandle;
@@ -131,6 +132,14 @@ class HandleBatchesTest {
     @Test
     void oversizedMessageIsRejected() {
         assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), send("b".repeat(2 << 20)))::join)
+                .hasCauseInstanceOf(MessageTooLargeException.class);
+        assertThat(stored()).containsExactly("first");
+    }
+
+    @Test
+    void oversizedHeadersAreRejected() {
+        var message = ReplicasFixture.body("a").withHeaders(Map.of("name", "x".repeat(1 << 20)));
+        assertThatThrownBy(set(new UUID(7, 7), 1, 1, new Command.Send(ReplicasFixture.QUEUE, message))::join)
                 .hasCauseInstanceOf(MessageTooLargeException.class);
         assertThat(stored()).containsExactly("first");
     }

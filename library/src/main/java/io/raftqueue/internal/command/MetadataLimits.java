@@ -1,0 +1,40 @@
+package io.raftqueue.internal.command;
+
+import io.raftqueue.internal.text.ErrorText;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The limits on everything but payloads in a command that another program encoded. They ensure that the leader can
+ * write each message again in one log entry, as it does to clean the log and to move a dead letter.
+ */
+public final class MetadataLimits {
+    /** Above the limit for a new message, because the edit of a dead letter can add to the headers that it has. */
+    private static final int MAX_LENGTH = 2 * MessageBody.MAX_METADATA_LENGTH;
+
+    /** UTF-8 needs up to three bytes for a {@code char}. */
+    private static final int MAX_ERROR_BYTES = 3 * ErrorText.MAX_LENGTH;
+
+    private MetadataLimits() {}
+
+    /** Whether the command's bodies are payloads, to which a node's limits apply, and not the error of a nack. */
+    public static boolean hasPayloads(Command command) {
+        return !(command instanceof DeliveryCommand.Nack);
+    }
+
+    /** Describes the first limit that the command exceeds, or returns null. */
+    public static @Nullable String violation(Command command) {
+        for (int i = 0; i < command.bodies(); i++) {
+            MessageBody body = command.body(i);
+            String key = body.key();
+            long length = body.metadataLength() + (key == null ? 0 : key.length());
+            if (length > MAX_LENGTH) {
+                return "the headers, content type and key of message " + (i + 1) + " for queue " + command.queue()
+                        + " have " + length + " characters; shorten them to " + MessageBody.MAX_METADATA_LENGTH;
+            } else if (!hasPayloads(command) && body.size() > MAX_ERROR_BYTES) {
+                return "the error of a nack in queue " + command.queue() + " has " + body.size()
+                        + " bytes; shorten it to " + ErrorText.MAX_LENGTH + " characters";
+            }
+        }
+        return null;
+    }
+}
