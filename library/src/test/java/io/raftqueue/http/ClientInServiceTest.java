@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.MessageStatus;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftNode;
@@ -16,6 +17,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.nio.file.Path;
@@ -81,6 +83,39 @@ class ClientInServiceTest {
 
     private static RaftQueue<String> orders(RaftQueueClient client) {
         return client.queue("orders", PayloadCodec.string());
+    }
+
+    @Test
+    void errorsAboveTheLimitForPayloadsAreStored(@TempDir Path data) throws InterruptedException {
+        String frames = "\n\tat shop.Pr\u00fcfung.check(Pr\u00fcfung.java:1)".repeat(200);
+        String nacked = "java.io.IOException: \u20ac\ud83d\ude00" + frames;
+        String rejected = "java.lang.IllegalStateException: " + "\u20ac".repeat(2_000) + frames;
+        try (RaftNode small = RaftNode.builder()
+                        .id("small")
+                        .directory(data)
+                        .raftAddress("localhost:" + FreePorts.one())
+                        .bootstrap()
+                        .maxMessageBytes(100)
+                        .start();
+                HttpAdapter server =
+                        HttpAdapter.builder(small).address("localhost:0").start();
+                RaftQueueClient client = RaftQueueClient.builder()
+                        .to(server.address())
+                        .maxMessageBytes(100)
+                        .timeout(Duration.ofSeconds(30))
+                        .open()) {
+            RaftQueue<String> orders = orders(client);
+            orders.configure(settings -> settings.maxDeliveries(1));
+            orders.sendAll(List.of("nacked", "rejected"));
+
+            orders.lease().nack(nacked);
+            orders.lease().reject(rejected);
+
+            assertThat(orders.deadLetters().browse(10))
+                    .extracting(MessageStatus::error)
+                    .containsExactly(ErrorText.shorten(nacked), ErrorText.shorten(rejected))
+                    .allSatisfy(error -> assertThat(error).hasSizeGreaterThan(100));
+        }
     }
 
     @Test
