@@ -4,11 +4,11 @@ import io.raftqueue.internal.text.ErrorText;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limits on everything but payloads in a command that another program encoded. They ensure that the leader can
- * write each message again in one log entry, as it does to clean the log and to move a dead letter.
+ * The limits on everything but payloads in a command that another program encoded. They keep new messages and errors
+ * small enough for the leader to write them again in one log entry, as it does to move a dead letter.
  */
 public final class MetadataLimits {
-    /** Above the limit for a new message, because the edit of a dead letter can add to the headers that it has. */
+    /** Leaves ample room for the key and for the history that a copy of a dead letter keeps. */
     private static final int MAX_LENGTH = 2 * MessageBody.MAX_METADATA_LENGTH;
 
     /** UTF-8 needs up to three bytes for a {@code char}. */
@@ -23,6 +23,9 @@ public final class MetadataLimits {
 
     /** Describes the first limit that the command exceeds, or returns null. */
     public static @Nullable String violation(Command command) {
+        if (carriesStoredMessages(command)) {
+            return null;
+        }
         for (int i = 0; i < command.bodies(); i++) {
             MessageBody body = command.body(i);
             String key = body.key();
@@ -36,5 +39,12 @@ public final class MetadataLimits {
             }
         }
         return null;
+    }
+
+    /** These keep the headers of messages that were accepted before, and each edit may have added to them. */
+    private static boolean carriesStoredMessages(Command command) {
+        return command instanceof Command.PutBack
+                || command instanceof DeliveryCommand.RequeueEdited
+                || command instanceof Redrive;
     }
 }

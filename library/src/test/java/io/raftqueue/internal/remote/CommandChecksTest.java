@@ -9,7 +9,6 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.text.ErrorText;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,13 +34,8 @@ class CommandChecksTest {
     }
 
     @Test
-    void anEditMayLengthenTheContentTypeOfADeadLetterAtTheHeaderLimit() {
-        Map<String, String> headers = Map.of(
-                "h",
-                "x".repeat(MessageBody.MAX_METADATA_LENGTH - "h".length() - "text/plain".length()),
-                ReservedHeaders.ERROR,
-                "e".repeat(ErrorText.MAX_LENGTH));
-        var edited = new MessageBody(new byte[1], "application/json", headers, 1, "key");
+    void anEditKeepsTheHeadersThatEarlierEditsAdded() {
+        var edited = new MessageBody(new byte[1], "text/plain", Map.of("name", HUGE), 1, null);
 
         assertThatCode(() -> check(new DeliveryCommand.RequeueEdited("q", 1, edited), MIB))
                 .doesNotThrowAnyException();
