@@ -85,6 +85,9 @@ final class ViewCarrier extends Carrier {
     /** Counts from the last view. Confined to the thread of {@link #pings}. */
     private long ticks;
 
+    /** Confined to the thread of {@link #pings}. */
+    private final StaleConnections staleConnections = new StaleConnections(PING_MILLIS);
+
     /** A node in the view. */
     private final class Peer {
         final Announcement node;
@@ -137,12 +140,23 @@ final class ViewCarrier extends Carrier {
                 }
             });
         }
+        staleConnections.onPing(getTransport(), members.keySet(), silentMembers());
         peers.keySet().forEach(member -> announce(member, Announcement.PING));
         // The first pings of a view are lost if the receiver does not have that view, or its encryption key, yet.
         if (++ticks == 1 || ticks == 3 || (ticks % PINGS_PER_SEARCH == 0 && missing)) {
             missing = false;
             search();
         }
+    }
+
+    /** Only a shared channel is expected to have members that run no node. */
+    private List<Address> silentMembers() {
+        return members.keySet().stream()
+                .filter(member -> {
+                    Peer peer = peers.get(member);
+                    return peer == null ? !(stack instanceof ForkProtocolStack) : !claims.answers(peer);
+                })
+                .toList();
     }
 
     private void search() {
