@@ -140,23 +140,13 @@ final class ViewCarrier extends Carrier {
                 }
             });
         }
-        staleConnections.onPing(getTransport(), members.keySet(), silentMembers());
         peers.keySet().forEach(member -> announce(member, Announcement.PING));
         // The first pings of a view are lost if the receiver does not have that view, or its encryption key, yet.
         if (++ticks == 1 || ticks == 3 || (ticks % PINGS_PER_SEARCH == 0 && missing)) {
             missing = false;
             search();
         }
-    }
-
-    /** Only a shared channel is expected to have members that run no node. */
-    private List<Address> silentMembers() {
-        return members.keySet().stream()
-                .filter(member -> {
-                    Peer peer = peers.get(member);
-                    return peer == null ? !(stack instanceof ForkProtocolStack) : !claims.answers(peer);
-                })
-                .toList();
+        staleConnections.tick(getTransport());
     }
 
     private void search() {

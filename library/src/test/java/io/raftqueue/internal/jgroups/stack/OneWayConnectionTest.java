@@ -5,12 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.node.ClusterFixture;
 import java.nio.file.Path;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jgroups.JChannel;
+import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.TCP;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,46 +24,97 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(300)
 class OneWayConnectionTest {
-    @Test
-    void membersReconnectIfOnlyOneOfThemStillHasTheirConnection(@TempDir Path directory) throws Exception {
-        try (var cluster = new ClusterFixture(directory, 3)
+    private final List<JChannel> channels = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    private ClusterFixture cluster;
+
+    // Neither is the coordinator, which would remove the other from the view.
+    private int lower;
+    private int higher;
+
+    @BeforeEach
+    void createChannels() throws Exception {
+        cluster = new ClusterFixture(directory, 3)
                 .on(null)
-                .with((node, builder) -> builder.jmx(false).timeout(Stacks.TIMEOUT))) {
-            String tcp = Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port));
-            for (int node = 1; node <= 3; node++) {
-                JChannel channel = Stacks.channel(tcp, cluster.port(node));
-                cluster.start(
-                        node, builder -> builder.members(cluster.members()).jgroupsChannel(channel));
-            }
-            cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
-            // Neither is the coordinator, which would remove the other from the view.
-            List<Integer> byAddress = IntStream.of(2, 3)
-                    .boxed()
-                    .sorted(Comparator.comparingInt(cluster::port))
-                    .toList();
-            int lower = byAddress.get(0);
-            int higher = byAddress.get(1);
-            await().atMost(Stacks.TIMEOUT).until(() -> problem(cluster, lower, higher) == null);
-
-            TCP coordinator = transport(cluster, 1);
-            transport(cluster, lower)
-                    .retainAll(List.of(coordinator.getPhysicalAddressFromCache(coordinator.getAddress())));
-
-            await().atMost(Stacks.TIMEOUT).until(() -> problem(cluster, lower, higher) != null);
-            await().atMost(Stacks.TIMEOUT).untilAsserted(() -> {
-                assertThat(problem(cluster, lower, higher)).isNull();
-                assertThat(problem(cluster, higher, lower)).isNull();
-            });
-            cluster.queue(higher).send("order");
-            assertThat(cluster.queue(lower).take()).isEqualTo("order");
+                .with((node, builder) -> builder.jmx(false).timeout(Stacks.TIMEOUT));
+        String tcp = Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), "<FORK/>");
+        for (int node = 1; node <= 3; node++) {
+            channels.add(Stacks.channel(tcp, cluster.port(node)));
         }
+        lower = cluster.port(2) < cluster.port(3) ? 2 : 3;
+        higher = lower == 2 ? 3 : 2;
     }
 
-    private static TCP transport(ClusterFixture cluster, int node) {
-        return (TCP) Stacks.channelOf(cluster.node(node)).getProtocolStack().getTransport();
+    @AfterEach
+    void close() {
+        cluster.close();
+        channels.forEach(JChannel::close);
     }
 
-    private static @Nullable String problem(ClusterFixture cluster, int from, int to) {
+    @Test
+    void runningNodesReconnect() throws Exception {
+        for (int node = 1; node <= 3; node++) {
+            start(node, channel(node));
+        }
+        cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
+        awaitContact();
+
+        dropTheConnectionOnOneSide();
+
+        awaitContact();
+        cluster.queue(higher).send("order");
+        assertThat(cluster.queue(lower).take()).isEqualTo("order");
+    }
+
+    @Test
+    void nodesRepairAConnectionThatASharedChannelLostBeforeTheyStarted() throws Exception {
+        for (JChannel channel : channels) {
+            channel.connect("application");
+        }
+        dropTheConnectionOnOneSide();
+
+        for (int node = 1; node <= 3; node++) {
+            start(node, new ForkChannel(channel(node), "queue", "queue"));
+        }
+
+        awaitContact();
+    }
+
+    private void start(int node, JChannel channel) {
+        cluster.start(node, builder -> builder.members(cluster.members()).jgroupsChannel(channel));
+    }
+
+    /** Repeats until it takes effect, because a connection that both sides opened at once is still being replaced. */
+    private void dropTheConnectionOnOneSide() {
+        TCP coordinator = transport(1);
+        FailureDetection detection = channel(higher).getProtocolStack().findProtocol(FailureDetection.class);
+        await().atMost(Stacks.TIMEOUT)
+                .until(() -> channels.stream().allMatch(each -> each.getView().size() == 3));
+        await().atMost(Stacks.TIMEOUT).until(() -> {
+            transport(lower).retainAll(List.of(coordinator.getPhysicalAddressFromCache(coordinator.getAddress())));
+            return detection.getSuspectedMembers().contains(channel(lower).getName());
+        });
+    }
+
+    private void awaitContact() {
+        await().atMost(Stacks.TIMEOUT).untilAsserted(() -> {
+            assertThat(problem(lower, higher)).isNull();
+            assertThat(problem(higher, lower)).isNull();
+        });
+    }
+
+    private JChannel channel(int node) {
+        return channels.get(node - 1);
+    }
+
+    private TCP transport(int node) {
+        return (TCP) channel(node).getProtocolStack().getTransport();
+    }
+
+    private @Nullable String problem(int from, int to) {
         ViewCarrier carrier =
                 Stacks.channelOf(cluster.node(from)).getProtocolStack().findProtocol(ViewCarrier.class);
         return carrier.connectionProblem(cluster.raftAddress(to));
