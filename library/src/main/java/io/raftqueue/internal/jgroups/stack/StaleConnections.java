@@ -1,5 +1,7 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import java.io.IOException;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,11 +23,13 @@ import org.slf4j.LoggerFactory;
  * Both stay in the view, because the coordinator reaches them.
  *
  * <p>So this acts on a member that the stack's failure detection suspects, and that is still in the view one timeout
- * later. A member that is down has left by then, and an attempt to connect to it could block the application's
- * messages. Confined to one thread.
+ * later, when one that is down or frozen has left. Confined to one thread.
  */
 final class StaleConnections {
     private static final Logger LOG = LoggerFactory.getLogger(StaleConnections.class);
+
+    /** The probe delays one round of pings by at most this. */
+    private static final int PROBE_MILLIS = 500;
 
     private final long tickMillis;
     private final Map<Address, Long> suspectedMillis = new HashMap<>();
@@ -65,6 +69,9 @@ final class StaleConnections {
         if (own == null || stale == null || own.compareTo(stale) <= 0) {
             return; // the side with the lower address accepts every new connection
         }
+        if (!isReachable(tcp, stale)) {
+            return;
+        }
         List<Address> kept = new ArrayList<>();
         for (Address other : view.getMembers()) {
             PhysicalAddress address = tcp.getPhysicalAddressFromCache(other);
@@ -73,6 +80,17 @@ final class StaleConnections {
             }
         }
         LOG.warn("{} at {} stays in the JGroups view, but does not respond: reconnecting", member, stale);
-        tcp.retainAll(kept); // JGroups cannot close one connection, so the old one may stay open, unused
+        tcp.retainAll(kept); // the transport cannot close one connection, so the old one may stay open, unused
+    }
+
+    /** Without a connection, each message to an unreachable member would wait for the transport's connect timeout. */
+    private static boolean isReachable(TP transport, PhysicalAddress address) {
+        try (Socket probe = transport.getSocketFactory().createSocket("raftqueue.probe")) {
+            probe.connect(address.getSocketAddress(), PROBE_MILLIS);
+            return true;
+        } catch (IOException e) {
+            LOG.debug("{} is in the JGroups view, but unreachable", address, e);
+            return false;
+        }
     }
 }

@@ -4,14 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.node.ClusterFixture;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jgroups.JChannel;
 import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.DISCARD;
 import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.TCP;
+import org.jgroups.stack.ProtocolStack;
+import org.jgroups.util.DefaultSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,11 +66,7 @@ class OneWayConnectionTest {
 
     @Test
     void runningNodesReconnect() throws Exception {
-        for (int node = 1; node <= 3; node++) {
-            start(node, channel(node));
-        }
-        cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
-        awaitContact();
+        startAll();
 
         dropTheConnectionOnOneSide();
 
@@ -80,6 +86,47 @@ class OneWayConnectionTest {
             start(node, new ForkChannel(channel(node), "queue", "queue"));
         }
 
+        awaitContact();
+    }
+
+    /** Each later message to the member would wait for a connect timeout, and hold up those to other members. */
+    @Test
+    void theConnectionToAnUnreachableMemberIsKept() throws Exception {
+        var partitioned = new AtomicBoolean();
+        var timedOut = new AtomicBoolean();
+        transport(higher).setSocketFactory(new DefaultSocketFactory() {
+            @Override
+            public Socket createSocket(String service) {
+                return new Socket() {
+                    @Override
+                    public void connect(SocketAddress to, int timeout) throws IOException {
+                        if (partitioned.get() && ((InetSocketAddress) to).getPort() == cluster.port(lower)) {
+                            timedOut.set(true);
+                            throw new SocketTimeoutException("partitioned");
+                        }
+                        super.connect(to, timeout);
+                    }
+                };
+            }
+        });
+        var discard = new DISCARD();
+        channel(higher).getProtocolStack().insertProtocol(discard, ProtocolStack.Position.ABOVE, TCP.class);
+        startAll();
+
+        partitioned.set(true);
+        discard.addIgnoreMember(channel(lower).getAddress());
+
+        await().atMost(Stacks.TIMEOUT).untilTrue(timedOut);
+        await().during(Duration.ofSeconds(2))
+                .atMost(Stacks.TIMEOUT)
+                .until(() -> transport(higher).getOpenConnections() == 2);
+    }
+
+    private void startAll() {
+        for (int node = 1; node <= 3; node++) {
+            start(node, channel(node));
+        }
+        cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
         awaitContact();
     }
 
