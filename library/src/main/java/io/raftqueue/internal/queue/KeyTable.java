@@ -39,7 +39,7 @@ final class KeyTable {
     @Nullable
     Key find(UUID hash) {
         Row row = byHash.find(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
-        return row == null ? null : new Key(row.get(ID), row.get(CONTENT), row.get(TIME));
+        return row == null ? null : new Key(row.get(ID), content(row), row.get(TIME));
     }
 
     /** Adds a key, or replaces the one with this hash. */
@@ -49,8 +49,17 @@ final class KeyTable {
         if (before != null) {
             count(before.time(), high, -1);
         }
-        byHash.put(high, hash.getLeastSignificantBits(), id, content, time);
+        long low = hash.getLeastSignificantBits();
+        byHash.put(high, low, id, content ^ low, time);
         count(time, high, 1);
+    }
+
+    /**
+     * The column is stored XORed with the hash, so that it is never constant. Otherwise the keys of identical messages
+     * would be smaller, and each later key would widen a whole page, far beyond the growth that it was admitted with.
+     */
+    private static long content(Row row) {
+        return row.get(CONTENT) ^ row.get(LOW);
     }
 
     private void count(long time, long high, int change) {
@@ -88,7 +97,7 @@ final class KeyTable {
             frozen.forEach(row -> out.putLong(row.get(HIGH))
                     .putLong(row.get(LOW))
                     .putVarint(row.get(ID))
-                    .putLong(row.get(CONTENT))
+                    .putLong(content(row))
                     .putVarint(row.get(TIME)));
         });
     }

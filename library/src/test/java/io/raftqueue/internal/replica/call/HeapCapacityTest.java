@@ -285,9 +285,27 @@ class HeapCapacityTest {
         assertThat(isRejected(keyedAs("small", sent))).isFalse();
     }
 
+    @Test
+    void keysOfIdenticalMessagesLeaveRoomForDifferentOnesOfOtherTenants() {
+        int sent = 0;
+        for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
+            apply(keyedAs("large", sent));
+        }
+        assertThat(rejection(keyedAs("large", sent))).hasMessageContaining("tenant large has used up");
+
+        for (int i = 1; i <= 50; i++) {
+            Command different = keyedAs("small", sent + i, new byte[] {(byte) i});
+            assertThat(rejection(different)).as("send %d", i).isNull();
+            apply(different);
+        }
+    }
+
     private static Command keyedAs(String tenant, int number) {
-        var message =
-                new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.TENANT, tenant), 0, "k" + number);
+        return keyedAs(tenant, number, new byte[1]);
+    }
+
+    private static Command keyedAs(String tenant, int number, byte[] payload) {
+        var message = new MessageBody(payload, "text/plain", Map.of(ReservedHeaders.TENANT, tenant), 0, "k" + number);
         return new SendingCommand.SendEach("t", List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
     }
 
