@@ -49,7 +49,7 @@ final class StaleConnections {
         for (Address member : suspects) {
             if (suspectedMillis.merge(member, tickMillis, Long::sum) > detection.getTimeout()) {
                 suspectedMillis.remove(member);
-                replace(tcp, member, view);
+                replace(tcp, member);
             }
         }
     }
@@ -63,13 +63,17 @@ final class StaleConnections {
                 .toList();
     }
 
-    private static void replace(BasicTCP tcp, Address member, View view) {
+    private static void replace(BasicTCP tcp, Address member) {
         PhysicalAddress own = tcp.getPhysicalAddressFromCache(tcp.getAddress());
         PhysicalAddress stale = tcp.getPhysicalAddressFromCache(member);
         if (own == null || stale == null || own.compareTo(stale) <= 0) {
             return; // the side with the lower address accepts every new connection
         }
         if (!isReachable(tcp, stale)) {
+            return;
+        }
+        View view = tcp.view(); // a member may have joined during the probe, and must keep its connection
+        if (view == null) {
             return;
         }
         List<Address> kept = new ArrayList<>();
