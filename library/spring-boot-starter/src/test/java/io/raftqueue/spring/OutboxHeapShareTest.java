@@ -1,7 +1,7 @@
 package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -69,13 +69,14 @@ class OutboxHeapShareTest {
         }
     }
 
+    /** A first refusal can be premature, because recent sends count with an estimate until the state is measured again. */
     private static void fill(RaftQueue<String> orders) {
         List<String> batch = Collections.nCopies(1_000, "x");
-        Throwable refusal = null;
-        while (refusal == null) {
-            refusal = catchThrowable(() ->
-                    orders.sendAll(batch, payload -> LARGE.key(UUID.randomUUID().toString())));
-        }
-        assertThat(refusal).hasMessageContaining("tenant large");
+        await().pollInterval(Duration.ofMillis(1))
+                .during(Duration.ofMillis(500))
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThatThrownBy(() -> orders.sendAll(
+                                batch, payload -> LARGE.key(UUID.randomUUID().toString())))
+                        .hasMessageContaining("tenant large"));
     }
 }
