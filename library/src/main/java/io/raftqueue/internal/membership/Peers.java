@@ -5,8 +5,10 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerNetwork;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -22,14 +24,13 @@ final class Peers {
     private final Consensus consensus;
     private final ClusterIdentity cluster;
     /** The addresses of the most recent senders. */
-    private final Map<UUID, String> lastAddresses = new LinkedHashMap<>(64, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
+    private final Map<UUID, String> lastAddresses = mostRecent();
 
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
-            return size() > MAX_ADDRESSES;
-        }
-    };
+    /** The last sender from each address, until the connection to that address ends. */
+    private final Map<String, UUID> lastSenders = mostRecent();
+
+    /** The addresses whose connections had reported a format level when they were last asked. */
+    private final Set<String> reporting = Collections.newSetFromMap(mostRecent());
 
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {
         this.self = self;
@@ -38,8 +39,20 @@ final class Peers {
         this.cluster = cluster;
     }
 
+    private static <K, V> Map<K, V> mostRecent() {
+        return new LinkedHashMap<>(MAX_ADDRESSES, 0.75f, true) {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+                return size() > MAX_ADDRESSES;
+            }
+        };
+    }
+
     void recordAddress(UUID peer, String raftAddress) {
         lastAddresses.put(peer, raftAddress);
+        lastSenders.put(raftAddress, peer);
     }
 
     /** @param to null if it is not known which node listens at this address */
@@ -67,8 +80,19 @@ final class Peers {
         return network.authenticatesPeers();
     }
 
+    /**
+     * Returns the member's format level, or 0 if it is not known. A connection reports that of whichever node listens at
+     * the address, and members may have swapped theirs. So it counts only for the node that last sent from there.
+     */
     int formatLevel(Member member) {
-        return network.formatLevel(address(member));
+        String address = address(member);
+        int level = network.formatLevel(address);
+        if (level > 0) {
+            reporting.add(address);
+        } else if (reporting.remove(address)) {
+            lastSenders.remove(address);
+        }
+        return member.incarnation().equals(lastSenders.get(address)) ? level : 0;
     }
 
     /** Why messages to it fail, or null if they do not. */

@@ -261,6 +261,7 @@ class ClientSessionTest {
                 .as("the new member might not be able to decode it")
                 .isEmpty();
         node.formatLevel = CommandCodec.LEVEL_5;
+        node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
         node.advance(core, 20);
         session.pump(0);
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(CommandCodec.LEVEL_5);

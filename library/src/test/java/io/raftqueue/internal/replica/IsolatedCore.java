@@ -34,6 +34,7 @@ public final class IsolatedCore {
     public static final UUID CLUSTER = new UUID(0xC1, 1);
     public static final UUID LEADER = new UUID(0x1EAD, 1);
     public static final UUID SELF = new UUID(0x5E1F, 1);
+    static final UUID THIRD = new UUID(3, 3);
 
     SimulatedDisk disk = new SimulatedDisk();
     final List<PeerMessage> sentMessages = new ArrayList<>();
@@ -125,6 +126,13 @@ public final class IsolatedCore {
         endOfBatch(core);
     }
 
+    /** Delivers the message that each member sends every second. */
+    void receivePresence(ReplicaCore core, UUID sender, String name, String address) {
+        core.sampleClocks();
+        core.receive(new PeerMessage.Envelope(CLUSTER, sender, name, address, SELF, new PeerMessage.Presence(false)));
+        endOfBatch(core);
+    }
+
     /** Runs the pending disk tasks and the Raft thread tasks that they produce. */
     void runDiskTasks() {
         while (!diskWork.isEmpty() || !raftTasks.isEmpty()) {
@@ -157,7 +165,7 @@ public final class IsolatedCore {
         return configuration(
                 index,
                 new Member("node02", SELF, "app2:3001", "", true),
-                new Member("node03", new UUID(3, 3), "app3:3001", "", true));
+                new Member("node03", THIRD, "app3:3001", "", true));
     }
 
     private static Entry configuration(long index, Member... others) {

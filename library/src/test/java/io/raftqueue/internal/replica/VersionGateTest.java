@@ -96,6 +96,8 @@ class VersionGateTest {
 
     private void reportLevel(int level) {
         node.formatLevel = level;
+        node.receivePresence(core, IsolatedCore.LEADER, "node01", "app1:3001");
+        node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
         node.advance(core, 20);
     }
 
@@ -184,6 +186,44 @@ class VersionGateTest {
         advance(20);
 
         assertThat(sent).containsExactly("b", "c");
+    }
+
+    @Test
+    void theNodeAtTheAddressOfASilentMemberDoesNotReportForIt() {
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+
+        node.formatLevel = CommandCodec.LEVEL;
+        node.advance(core, 20);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_1);
+
+        node.receivePresence(core, IsolatedCore.THIRD, "node03", "app4:3001");
+        node.advance(core, 20);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
+    }
+
+    @Test
+    void anUpgradedMemberThatTakesTheAddressOfAnOlderOneDoesNotReportForIt() {
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        reportLevel(CommandCodec.LEVEL_8);
+
+        node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
+        node.formatLevel = CommandCodec.LEVEL;
+        node.advance(core, 20);
+
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
+    }
+
+    @Test
+    void aNewConnectionDoesNotReportForAMemberUntilThatIsHeardAgain() {
+        reportLevel(CommandCodec.LEVEL_8);
+        reportLevel(0);
+
+        node.formatLevel = CommandCodec.LEVEL;
+        node.advance(core, 20);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
+
+        reportLevel(CommandCodec.LEVEL);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
     }
 
     /** The commands that worked before a rolling upgrade must not pause when it reaches the last member. */
