@@ -5,10 +5,8 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerNetwork;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +24,11 @@ final class Peers {
     /** The addresses of the most recent senders. */
     private final Map<UUID, String> lastAddresses = mostRecent();
 
-    /** The last sender from each address, until the connection to that address ends. */
+    /** The last sender from each address, until another format level is reported there. */
     private final Map<String, UUID> lastSenders = mostRecent();
 
-    /** The addresses whose connections had reported a format level when they were last asked. */
-    private final Set<String> reporting = Collections.newSetFromMap(mostRecent());
+    /** The last format level that was reported at each address. */
+    private final Map<String, Integer> lastLevels = mostRecent();
 
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {
         this.self = self;
@@ -87,9 +85,8 @@ final class Peers {
     int formatLevel(Member member) {
         String address = address(member);
         int level = network.formatLevel(address);
-        if (level > 0) {
-            reporting.add(address);
-        } else if (reporting.remove(address)) {
+        Integer before = level == 0 ? null : lastLevels.put(address, level);
+        if (before != null && before != level) { // an upgrade, or another node that has not sent anything yet
             lastSenders.remove(address);
         }
         return member.incarnation().equals(lastSenders.get(address)) ? level : 0;

@@ -240,6 +240,7 @@ class ClientSessionTest {
         send("a", SECOND);
         session.pump(0);
         node.formatLevel = CommandCodec.LEVEL_5;
+        node.advance(core, 20);
         node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.configuration(2, true))));
         send("b", SECOND);
         session.pump(0);
@@ -261,6 +262,8 @@ class ClientSessionTest {
                 .as("the new member might not be able to decode it")
                 .isEmpty();
         node.formatLevel = CommandCodec.LEVEL_5;
+        node.advance(core, 20);
+        node.receivePresence(core, IsolatedCore.LEADER, "node01", "app1:3001");
         node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
         node.advance(core, 20);
         session.pump(0);

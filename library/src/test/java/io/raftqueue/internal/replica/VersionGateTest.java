@@ -26,6 +26,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests commands that a member may be unable to decode. Each command uses its own queue name as a label. */
 @Tag("deterministic")
@@ -96,6 +98,7 @@ class VersionGateTest {
 
     private void reportLevel(int level) {
         node.formatLevel = level;
+        node.advance(core, 20);
         node.receivePresence(core, IsolatedCore.LEADER, "node01", "app1:3001");
         node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
         node.advance(core, 20);
@@ -213,10 +216,15 @@ class VersionGateTest {
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
     }
 
-    @Test
-    void aNewConnectionDoesNotReportForAMemberUntilThatIsHeardAgain() {
+    /** In a JGroups view, an address changes its holder without a disconnect. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewLevelAtAnAddressCountsOnlyOnceItsMemberIsHeardAgain(boolean disconnects) {
         reportLevel(CommandCodec.LEVEL_8);
-        reportLevel(0);
+        if (disconnects) {
+            reportLevel(0);
+            reportLevel(0);
+        }
 
         node.formatLevel = CommandCodec.LEVEL;
         node.advance(core, 20);
