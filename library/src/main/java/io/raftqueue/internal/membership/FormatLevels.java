@@ -65,6 +65,11 @@ public final class FormatLevels {
         expected = lowestKnown;
     }
 
+    /** Returns the last known level of a member, or 0 if it has never reported one. */
+    int lastKnown(Member member) {
+        return lastKnown.getOrDefault(member.incarnation(), 0);
+    }
+
     /** Returns the highest level that every member is known to read. Thread-safe. */
     public int common() {
         return common;

@@ -186,7 +186,11 @@ public final class Membership {
     public void announce(boolean storageFull, long now) {
         health.tick(consensus.configuration(), storageFull, now);
         announceMove(now);
-        formats.update(consensus.configuration(), peers::formatLevel);
+        updateFormatLevels(consensus.configuration());
+    }
+
+    private void updateFormatLevels(@Nullable Configuration configuration) {
+        formats.update(configuration, member -> peers.pollFormatLevel(member, formats.lastKnown(member)));
     }
 
     /** Handles a message. The sender is not necessarily a member. */
@@ -222,6 +226,7 @@ public final class Membership {
 
     public void onPeerLost(UUID peer) {
         health.lost(peer);
+        peers.onLost(peer);
     }
 
     /** Whether this cluster has a member with the sender's name and address. */
@@ -390,7 +395,7 @@ public final class Membership {
     public void configurationChanged(Configuration newest) {
         removedBy = newest.member(self.incarnation()) == null ? removedBy : null;
         cluster.configurationChanged(newest);
-        formats.update(newest, peers::formatLevel);
+        updateFormatLevels(newest);
         updatePeerIds();
         replica.membersChanged();
     }

@@ -4,6 +4,7 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
+import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,11 +25,11 @@ final class Peers {
     /** The addresses of the most recent senders. */
     private final Map<UUID, String> lastAddresses = mostRecent();
 
-    /** The last sender from each address, until another format level is reported there. */
+    /** The last sender from each address, until it disconnects or a new format level is reported there. */
     private final Map<String, UUID> lastSenders = mostRecent();
 
-    /** The last format level that was reported at each address. */
-    private final Map<String, Integer> lastLevels = mostRecent();
+    /** The last format level that was reported at each member's address. */
+    private final Map<UUID, Integer> lastLevels = mostRecent();
 
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {
         this.self = self;
@@ -51,6 +52,10 @@ final class Peers {
     void recordAddress(UUID peer, String raftAddress) {
         lastAddresses.put(peer, raftAddress);
         lastSenders.put(raftAddress, peer);
+    }
+
+    void onLost(UUID peer) {
+        lastSenders.values().removeIf(peer::equals);
     }
 
     /** @param to null if it is not known which node listens at this address */
@@ -80,16 +85,27 @@ final class Peers {
 
     /**
      * Returns the member's format level, or 0 if it is not known. A connection reports that of whichever node listens at
-     * the address, and members may have swapped theirs. So it counts only for the node that last sent from there.
+     * the address, and members may have swapped theirs. So a level above {@code known} counts only once the member has
+     * sent from there. A silent member is probed, because a new one contacts only the leader until it has its snapshot.
      */
-    int formatLevel(Member member) {
+    int pollFormatLevel(Member member, int known) {
         String address = address(member);
         int level = network.formatLevel(address);
-        Integer before = level == 0 ? null : lastLevels.put(address, level);
-        if (before != null && before != level) { // an upgrade, or another node that has not sent anything yet
+        Integer before = level == 0 ? null : lastLevels.put(member.incarnation(), level);
+        if (level <= known) {
+            return level;
+        }
+        boolean changed = before == null || before != level;
+        if (changed && before != null) { // an upgrade, or another node that has not sent anything yet
             lastSenders.remove(address);
         }
-        return member.incarnation().equals(lastSenders.get(address)) ? level : 0;
+        if (member.incarnation().equals(lastSenders.get(address))) {
+            return level;
+        }
+        if (changed) {
+            send(address, null, new Hello(address));
+        }
+        return 0;
     }
 
     /** Why messages to it fail, or null if they do not. */

@@ -261,11 +261,7 @@ class ClientSessionTest {
         assertThat(forwarded)
                 .as("the new member might not be able to decode it")
                 .isEmpty();
-        node.formatLevel = CommandCodec.LEVEL_5;
-        node.advance(core, 20);
-        node.receivePresence(core, IsolatedCore.LEADER, "node01", "app1:3001");
-        node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
-        node.advance(core, 20);
+        node.reportLevel(core, CommandCodec.LEVEL_5);
         session.pump(0);
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(CommandCodec.LEVEL_5);
     }

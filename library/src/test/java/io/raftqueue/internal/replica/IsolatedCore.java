@@ -121,16 +121,27 @@ public final class IsolatedCore {
     }
 
     void receive(ReplicaCore core, PeerMessage message) {
-        core.sampleClocks();
-        core.receive(new PeerMessage.Envelope(CLUSTER, LEADER, "node01", "app1:3001", SELF, message));
-        endOfBatch(core);
+        receiveFrom(core, LEADER, "node01", "app1:3001", message);
     }
 
     /** Delivers the message that each member sends every second. */
     void receivePresence(ReplicaCore core, UUID sender, String name, String address) {
+        receiveFrom(core, sender, name, address, new PeerMessage.Presence(false));
+    }
+
+    void receiveFrom(ReplicaCore core, UUID sender, String name, String address, PeerMessage message) {
         core.sampleClocks();
-        core.receive(new PeerMessage.Envelope(CLUSTER, sender, name, address, SELF, new PeerMessage.Presence(false)));
+        core.receive(new PeerMessage.Envelope(CLUSTER, sender, name, address, SELF, message));
         endOfBatch(core);
+    }
+
+    /** Lets the connections report a format level, and both peers confirm it with a message. */
+    void reportLevel(ReplicaCore core, int level) {
+        formatLevel = level;
+        advance(core, 20);
+        receivePresence(core, LEADER, "node01", "app1:3001");
+        receivePresence(core, THIRD, "node03", "app3:3001");
+        advance(core, 20);
     }
 
     /** Runs the pending disk tasks and the Raft thread tasks that they produce. */

@@ -15,6 +15,8 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.net.PeerMessage.Hello;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.VersionGate;
@@ -97,11 +99,7 @@ class VersionGateTest {
     }
 
     private void reportLevel(int level) {
-        node.formatLevel = level;
-        node.advance(core, 20);
-        node.receivePresence(core, IsolatedCore.LEADER, "node01", "app1:3001");
-        node.receivePresence(core, IsolatedCore.THIRD, "node03", "app3:3001");
-        node.advance(core, 20);
+        node.reportLevel(core, level);
     }
 
     private static void assertRejected(CompletableFuture<Result> call, String feature) {
@@ -231,6 +229,43 @@ class VersionGateTest {
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
 
         reportLevel(CommandCodec.LEVEL);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
+    }
+
+    @Test
+    void aRollbackIsRememberedIfTheMemberStopsBeforeItsNextMessage() {
+        reportLevel(CommandCodec.LEVEL);
+
+        node.formatLevel = CommandCodec.LEVEL_8;
+        node.advance(core, 20);
+        node.formatLevel = 0;
+        node.advance(core, 20);
+
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
+    }
+
+    @Test
+    void theFirstLevelAtAnAddressDoesNotCountForAMemberThatHasDisconnected() {
+        core.peerLost(IsolatedCore.LEADER);
+
+        node.formatLevel = CommandCodec.LEVEL;
+        node.advance(core, 20);
+
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_1);
+    }
+
+    /** Until it has its snapshot, a new member knows only the leader. */
+    @Test
+    void aSilentMemberIsAskedOnceAndItsResponseConfirmsItsLevel() {
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.formatLevel = CommandCodec.LEVEL;
+        node.advance(core, 200);
+        assertThat(node.sentMessages).filteredOn(Hello.class::isInstance).containsExactly(new Hello("app3:3001"));
+
+        var response = new HelloResponse("node03", "app3:3001", "", IsolatedCore.CLUSTER, false, "", "", "app3:3001");
+        node.receiveFrom(core, IsolatedCore.THIRD, "node03", "app3:3001", response);
+        node.advance(core, 20);
+
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
     }
 
