@@ -86,14 +86,16 @@ final class Peers {
     /**
      * Returns the member's format level, or 0 if it is not known. A connection reports that of whichever node listens at
      * the address, and members may have swapped theirs. So a level above {@code known} counts only once the member has
-     * sent from there. A silent member is probed, because a new one contacts only the leader until it has its snapshot.
+     * sent from there, and any other level unless another node has. A silent member is probed, because a new one
+     * contacts only the leader until it has its snapshot.
      */
     int pollFormatLevel(Member member, int known) {
         String address = address(member);
         int level = network.formatLevel(address);
         Integer before = level == 0 ? null : lastLevels.put(member.incarnation(), level);
         if (level <= known) {
-            return level;
+            UUID sender = lastSenders.get(address);
+            return sender == null || sender.equals(member.incarnation()) ? level : 0;
         }
         boolean changed = before == null || before != level;
         if (changed && before != null) { // an upgrade, or another node that has not sent anything yet

@@ -245,6 +245,23 @@ class VersionGateTest {
     }
 
     @Test
+    void anOlderMemberAtTheAddressOfAStoppedOneDoesNotLowerItsLevel() {
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        reportLevel(CommandCodec.LEVEL);
+        core.peerLost(IsolatedCore.THIRD);
+
+        for (int level : new int[] {CommandCodec.LEVEL_8, CommandCodec.LEVEL}) {
+            node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
+            node.formatLevel = level;
+            node.advance(core, 20);
+            node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
+            node.advance(core, 20);
+
+            assertThat(core.membership.formatLevel()).isEqualTo(level);
+        }
+    }
+
+    @Test
     void theFirstLevelAtAnAddressDoesNotCountForAMemberThatHasDisconnected() {
         core.peerLost(IsolatedCore.LEADER);
 
