@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.mutants.MutatedLibrary.Change;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +27,7 @@ class SimulationMutantsTest {
     private static final String TOPICS = "replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
     private static final String OUTCOMES =
             "replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
+    private static final Map<String, String> CLEARED_SEEDS = new HashMap<>();
 
     enum Mutant {
         LAST_MESSAGE_OF_A_BATCH_IS_NEVER_RETURNED(
@@ -131,6 +136,25 @@ class SimulationMutantsTest {
             this.test = test;
             this.change = new Change(file, from, to);
         }
+    }
+
+    /**
+     * CI passes fresh seeds. With some of them, a few schedules complete no redrive, and that failure would count as the
+     * detection of any mutant.
+     */
+    @BeforeAll
+    static void useDefaultSeeds() {
+        for (String name : List.of("simulation.seed", "worker.seed")) {
+            String seed = System.clearProperty(name);
+            if (seed != null) {
+                CLEARED_SEEDS.put(name, seed);
+            }
+        }
+    }
+
+    @AfterAll
+    static void restoreSeeds() {
+        CLEARED_SEEDS.forEach(System::setProperty);
     }
 
     @ParameterizedTest
