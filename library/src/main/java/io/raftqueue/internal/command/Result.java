@@ -181,8 +181,8 @@ public sealed interface Result {
     }
 
     /** What happened to each of the messages that were sent together. */
-    record Outcomes(List<SendOutcome> outcomes) implements Result {
-        public Outcomes {
+    record SentWithStatus(List<SendOutcome> outcomes) implements Result {
+        public SentWithStatus {
             outcomes = List.copyOf(outcomes);
         }
     }

@@ -86,7 +86,7 @@ public final class ResultCodec {
                     (leased, out) -> writeLeased(leased, out.putVarint(leased.firstDeliveredAtMillis())),
                     in -> readLeased(in, in.getNumber("time of the first delivery")))
             .add(Result.Runs.class, ResultCodec::writeRuns, ResultCodec::readRuns)
-            .add(Result.Outcomes.class, ResultCodec::writeOutcomes, ResultCodec::readOutcomes)
+            .add(Result.SentWithStatus.class, ResultCodec::writeOutcomes, ResultCodec::readOutcomes)
             .add(
                     Result.Cancelled.class,
                     (cancelled, out) -> out.putVarint(cancelled.id()).putVarint(cancelled.leasedId()),
@@ -298,7 +298,7 @@ public final class ResultCodec {
         return new Result.Runs(parts);
     }
 
-    private static void writeOutcomes(Result.Outcomes sent, WireWriter out) {
+    private static void writeOutcomes(Result.SentWithStatus sent, WireWriter out) {
         out.putVarint(sent.outcomes().size());
         for (Result.SendOutcome outcome : sent.outcomes()) {
             out.putVarint(outcome.id())
@@ -308,7 +308,7 @@ public final class ResultCodec {
         }
     }
 
-    private static Result.Outcomes readOutcomes(WireReader in) {
+    private static Result.SentWithStatus readOutcomes(WireReader in) {
         int count = in.getCount(1, Integer.MAX_VALUE, 4, "number of outcomes");
         List<Result.SendOutcome> outcomes = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -318,7 +318,7 @@ public final class ResultCodec {
                     in.getNumber("id of a replaced message"),
                     in.getNumber("id of a leased message")));
         }
-        return new Result.Outcomes(outcomes);
+        return new Result.SentWithStatus(outcomes);
     }
 
     private static void writeSentEach(Result.SentEach sent, WireWriter out) {

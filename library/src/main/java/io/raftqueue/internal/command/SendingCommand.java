@@ -22,7 +22,7 @@ public sealed interface SendingCommand extends Command {
      * is not stored again and receives the original id.
      *
      * @param mode null for the format before level 7, whose result is {@link Result.SentEach}. Otherwise the result is
-     *     {@link Result.Outcomes}, or {@link Result.Sent} if all messages were simply stored
+     *     {@link Result.SentWithStatus}, or {@link Result.Sent} if all messages were simply stored
      */
     record SendEach(
             String queue,
@@ -134,7 +134,7 @@ public sealed interface SendingCommand extends Command {
 
     /**
      * Sends messages to several queues atomically, and creates those that do not exist. Keys work as in
-     * {@link SendEach}. The result is {@link Result.Outcomes}.
+     * {@link SendEach}. The result is {@link Result.SentWithStatus}.
      *
      * @param queue the queue of the first message
      */

@@ -12,8 +12,7 @@
  *     many messages.
  *     {@code RedriveStep}, {@code MoveDeadLetters}, {@code ShortenDelays} and {@code Rewrite}: what only the leader proposes.
  * <li>{@code AckWithResults} adds results to an ack, and {@code LimitOutcomes} bounds the heap of outcomes. An
- *     {@code OutcomeLookup} finds a {@code StoredOutcome} of some {@code OutcomeKind}. {@code Result.Outcomes} is
- *     unrelated: it says what a send did.
+ *     {@code OutcomeLookup} finds a {@code StoredOutcome} of some {@code OutcomeKind}.
  * <li>{@code CommandTag}: the number and format level of each command; {@code CommandVisitor}: dispatch by its type.
  * <li>{@code CommandBatch}, {@code CommandCodec}: the commands of one Raft entry; {@code EncodedMessages}: the messages of a
  *     large command.

@@ -214,7 +214,7 @@ public final class ClusterIdentity {
 
     /** Handles a member's response to this node's join request. */
     void onJoinResponse(AdminResponse response, long now) {
-        if (response.outcome() == AdminResponse.Outcome.UNKNOWN_MEMBER && leaving()) {
+        if (response.outcome() == AdminResponse.Status.UNKNOWN_MEMBER && leaving()) {
             confirmRemoved();
             return;
         }

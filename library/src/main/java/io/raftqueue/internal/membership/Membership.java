@@ -301,8 +301,7 @@ public final class Membership {
         if (peers.areAuthenticated() && consensus.member(from) == null && !joinsItself) {
             String rejection =
                     id + " is not a member, and so can only join itself: send other requests through a member";
-            peers.send(
-                    replyTo, from, new AdminResponse(request.requestId(), AdminResponse.Outcome.CONFLICT, rejection));
+            peers.send(replyTo, from, new AdminResponse(request.requestId(), AdminResponse.Status.CONFLICT, rejection));
             return;
         }
         if (isLeader() || consensus.member(from) != null) {
@@ -324,7 +323,7 @@ public final class Membership {
 
     private void onAdminResponse(UUID from, AdminResponse response, long now) {
         if (response.requestId() == MembershipRequests.SELF_JOIN_REQUEST_ID) {
-            removedBy = response.outcome() == AdminResponse.Outcome.UNKNOWN_MEMBER ? from : removedBy;
+            removedBy = response.outcome() == AdminResponse.Status.UNKNOWN_MEMBER ? from : removedBy;
             cluster.onJoinResponse(response, now);
         } else {
             requests.onResponse(response);

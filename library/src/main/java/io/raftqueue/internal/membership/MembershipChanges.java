@@ -8,7 +8,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
-import io.raftqueue.internal.net.PeerMessage.AdminResponse.Outcome;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse.Status;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.text.ClusterId;
 import java.util.HashMap;
@@ -54,7 +54,7 @@ final class MembershipChanges {
         void send(UUID requester, String raftAddress, AdminResponse response);
     }
 
-    private record Verdict(Outcome outcome, String text) {}
+    private record Verdict(Status outcome, String text) {}
 
     private final LocalNode self;
     private final Consensus consensus;
@@ -104,7 +104,7 @@ final class MembershipChanges {
         if (before != null) {
             respond(new MembershipTask(key, replyTo, request, now), before);
         } else if (!isLeader() || (tasks.size() >= MAX_TASKS && !tasks.containsKey(key))) {
-            responder.send(requester, replyTo, new AdminResponse(request.requestId(), Outcome.TRY_AGAIN, ""));
+            responder.send(requester, replyTo, new AdminResponse(request.requestId(), Status.TRY_AGAIN, ""));
         } else if (!tasks.containsKey(key)) {
             MembershipTask task = new MembershipTask(key, replyTo, request, now);
             task.started = request.kind() == Admin.Kind.REMOVE && cancelJoins(request.id(), now);
@@ -153,7 +153,7 @@ final class MembershipChanges {
 
     /** Called when this node loses leadership. Tells all requesters to retry with the next leader. */
     void onLeadershipLost() {
-        tasks.values().forEach(t -> respond(t, new Verdict(Outcome.TRY_AGAIN, "")));
+        tasks.values().forEach(t -> respond(t, new Verdict(Status.TRY_AGAIN, "")));
         tasks.clear();
     }
 
@@ -188,13 +188,13 @@ final class MembershipChanges {
         if (task.request.kind() == Admin.Kind.JOIN
                 && task.incarnation != null
                 && current().member(task.incarnation) != null) {
-            return new Verdict(Outcome.CATCHING_UP, task.request.id() + " is still catching up");
+            return new Verdict(Status.CATCHING_UP, task.request.id() + " is still catching up");
         }
         if (task.started) {
             return null;
         }
         return new Verdict(
-                Outcome.CONFLICT, "another membership change is still running; nothing was changed, repeat it later");
+                Status.CONFLICT, "another membership change is still running; nothing was changed, repeat it later");
     }
 
     private Configuration current() {
@@ -243,7 +243,7 @@ final class MembershipChanges {
                     ? conflict("the cluster has " + MAX_MEMBERS + " members, which is the maximum")
                     : change(task, next, false, now);
         }
-        return wanted.voter() && consensus.configurationCommitted() ? new Verdict(Outcome.DONE, "") : null;
+        return wanted.voter() && consensus.configurationCommitted() ? new Verdict(Status.DONE, "") : null;
     }
 
     private @Nullable Verdict contact(MembershipTask task, long now) {
@@ -258,7 +258,7 @@ final class MembershipChanges {
                 return conflict(otherTransport);
             }
             if (member) {
-                return new Verdict(Outcome.DONE, "");
+                return new Verdict(Status.DONE, "");
             }
             String noResponse = "no RaftQueue node responds at " + task.request.raftAddress();
             for (Member m : current().members()) {
@@ -268,7 +268,7 @@ final class MembershipChanges {
                 }
             }
             return new Verdict(
-                    Outcome.UNREACHABLE,
+                    Status.UNREACHABLE,
                     noResponse + "; nothing was changed: start it, or check that this is its Raft address (-raddr)");
         }
         if (!task.contacted || now - task.contactedAt >= HELLO_PAUSE_NANOS) {
@@ -328,13 +328,11 @@ final class MembershipChanges {
             if (!consensus.configurationCommitted()) {
                 return null;
             }
-            Verdict done = new Verdict(Outcome.DONE, "");
+            Verdict done = new Verdict(Status.DONE, "");
             if (task.started) {
                 finished.put(task.key, done); // if this response is lost, the request is resent
             }
-            return task.started
-                    ? done
-                    : new Verdict(Outcome.UNKNOWN_MEMBER, "no member is called " + task.request.id());
+            return task.started ? done : new Verdict(Status.UNKNOWN_MEMBER, "no member is called " + task.request.id());
         }
         if (current().without(target.incarnation()).voters().isEmpty()) {
             return conflict(
@@ -392,6 +390,6 @@ final class MembershipChanges {
     }
 
     private static Verdict conflict(@Nullable String text) {
-        return new Verdict(Outcome.CONFLICT, text == null ? "refused" : text);
+        return new Verdict(Status.CONFLICT, text == null ? "refused" : text);
     }
 }

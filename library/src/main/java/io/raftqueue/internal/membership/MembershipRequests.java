@@ -135,7 +135,7 @@ public final class MembershipRequests {
 
     void onResponse(AdminResponse response) {
         Pending p = pending.get(response.requestId());
-        if (p == null || response.outcome() == AdminResponse.Outcome.TRY_AGAIN) {
+        if (p == null || response.outcome() == AdminResponse.Status.TRY_AGAIN) {
             return; // tick() sends it again
         }
         pending.remove(response.requestId());
@@ -160,7 +160,7 @@ public final class MembershipRequests {
         if (failure == null) {
             return new AdminResponse(
                     requestId,
-                    done == JoinOutcome.VOTER ? AdminResponse.Outcome.DONE : AdminResponse.Outcome.CATCHING_UP,
+                    done == JoinOutcome.VOTER ? AdminResponse.Status.DONE : AdminResponse.Status.CATCHING_UP,
                     "");
         }
         String text = String.valueOf(failure.getMessage());
@@ -168,13 +168,13 @@ public final class MembershipRequests {
             return new AdminResponse(
                     requestId,
                     switch (e.reason()) {
-                        case UNREACHABLE -> AdminResponse.Outcome.UNREACHABLE;
-                        case CONFLICT -> AdminResponse.Outcome.CONFLICT;
-                        case UNKNOWN_MEMBER -> AdminResponse.Outcome.UNKNOWN_MEMBER;
+                        case UNREACHABLE -> AdminResponse.Status.UNREACHABLE;
+                        case CONFLICT -> AdminResponse.Status.CONFLICT;
+                        case UNKNOWN_MEMBER -> AdminResponse.Status.UNKNOWN_MEMBER;
                     },
                     text);
         }
-        return new AdminResponse(requestId, AdminResponse.Outcome.TRY_AGAIN, text);
+        return new AdminResponse(requestId, AdminResponse.Status.TRY_AGAIN, text);
     }
 
     private static String describe(Admin request) {

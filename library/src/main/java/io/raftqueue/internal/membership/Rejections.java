@@ -38,7 +38,7 @@ public final class Rejections {
                 && consensus.configurationCommitted()) {
             respond(
                     e,
-                    AdminResponse.Outcome.UNKNOWN_MEMBER,
+                    AdminResponse.Status.UNKNOWN_MEMBER,
                     e.senderId() + " was removed from cluster " + ClusterId.shortId(configuration.clusterId())
                             + ", or was replaced: join it again, through another node, if it should be a " + "member");
         }
@@ -53,7 +53,7 @@ public final class Rejections {
                 member.incarnation(),
                 member,
                 rejection(
-                        AdminResponse.Outcome.CONFLICT,
+                        AdminResponse.Status.CONFLICT,
                         "the directory of " + member.id()
                                 + " was restored from an older copy: it acknowledged entries up to " + acknowledged
                                 + " and lacks them; stop it, and start it with an empty directory"));
@@ -72,14 +72,14 @@ public final class Rejections {
         }
         duplicateNotified = true;
         duplicateNotifiedAt = now;
-        respond(e, AdminResponse.Outcome.CONFLICT, text);
+        respond(e, AdminResponse.Status.CONFLICT, text);
     }
 
-    private void respond(Envelope e, AdminResponse.Outcome outcome, String text) {
+    private void respond(Envelope e, AdminResponse.Status outcome, String text) {
         peers.send(e.senderAddress(), e.sender(), rejection(outcome, text));
     }
 
-    private static AdminResponse rejection(AdminResponse.Outcome outcome, String text) {
+    private static AdminResponse rejection(AdminResponse.Status outcome, String text) {
         return new AdminResponse(MembershipRequests.SELF_JOIN_REQUEST_ID, outcome, text);
     }
 }

@@ -263,8 +263,8 @@ public sealed interface PeerMessage {
         }
     }
 
-    record AdminResponse(long requestId, Outcome outcome, String text) implements PeerMessage {
-        public enum Outcome {
+    record AdminResponse(long requestId, Status outcome, String text) implements PeerMessage {
+        public enum Status {
             DONE(1),
             CATCHING_UP(2),
             UNREACHABLE(3),
@@ -275,13 +275,13 @@ public sealed interface PeerMessage {
 
             private final int number;
 
-            Outcome(int number) {
+            Status(int number) {
                 this.number = number;
             }
 
-            private static Outcome read(WireReader in) {
+            private static Status read(WireReader in) {
                 int number = in.getByte();
-                for (Outcome outcome : values()) {
+                for (Status outcome : values()) {
                     if (outcome.number == number) {
                         return outcome;
                     }
@@ -302,7 +302,7 @@ public sealed interface PeerMessage {
         }
 
         static PeerMessage read(WireReader in) {
-            return new AdminResponse(in.getLong(), Outcome.read(in), in.getShortString("text"));
+            return new AdminResponse(in.getLong(), Status.read(in), in.getShortString("text"));
         }
     }
 

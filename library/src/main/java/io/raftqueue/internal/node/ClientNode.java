@@ -9,7 +9,7 @@ import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
-import io.raftqueue.internal.remote.client.RemoteReplica;
+import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.ClientEndpoint;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** The node behind a client's queues, which expose it by {@link RaftQueue#node}. It cannot administer the cluster. */
 final class ClientNode extends ReplicatedNode {
-    private final RemoteReplica remote;
+    private final RemoteBackend remote;
 
-    ClientNode(RemoteReplica remote, CallLimits limits) {
+    ClientNode(RemoteBackend remote, CallLimits limits) {
         super(remote.id(), limits, List.of(), remote.clock(), listener -> remote, MemoryLimits::fetchedMessages);
         this.remote = remote;
     }

@@ -10,7 +10,7 @@ import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.remote.client.RemoteReplica;
+import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.TraceControl;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     private final ClientNode node;
-    private final RemoteReplica replica;
+    private final RemoteBackend replica;
 
     /**
      * See {@link io.raftqueue.RaftQueueClientBuilder}.
@@ -43,7 +43,7 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
             int maxBatchBytes,
             Clock clock) {
         String name = "client" + COUNT.incrementAndGet();
-        this.replica = new RemoteReplica(name, deadline, servers, tls, token, clock);
+        this.replica = new RemoteBackend(name, deadline, servers, tls, token, clock);
         this.node = new ClientNode(replica, new CallLimits(deadline, maxMessageBytes, maxBatchBytes));
     }
 

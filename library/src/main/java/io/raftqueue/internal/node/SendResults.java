@@ -16,7 +16,7 @@ final class SendResults {
                     .toList();
         } else if (result instanceof Result.SentEach sent) {
             return sent.ids();
-        } else if (result instanceof Result.Outcomes sent) {
+        } else if (result instanceof Result.SentWithStatus sent) {
             return sent.outcomes().stream().map(Result.SendOutcome::id).toList();
         }
         throw node.refusals.of(queue, result);
@@ -24,7 +24,7 @@ final class SendResults {
 
     /** The command must be one that reports outcomes, or that has no keys and no names. */
     static List<SendResult> of(ReplicatedNode node, String queue, Result result) {
-        if (result instanceof Result.Outcomes sent) {
+        if (result instanceof Result.SentWithStatus sent) {
             return sent.outcomes().stream()
                     .map(each -> new SendResult(each.id(), status(each.kind()), each.replacedId(), each.leasedId()))
                     .toList();

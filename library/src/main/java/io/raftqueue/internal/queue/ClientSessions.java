@@ -105,7 +105,7 @@ final class ClientSessions {
     private static int weight(Result result) {
         if (result instanceof Result.SentEach sent) {
             return sent.ids().size();
-        } else if (result instanceof Result.Outcomes sent) {
+        } else if (result instanceof Result.SentWithStatus sent) {
             return sent.outcomes().size();
         } else if (result instanceof Result.Runs runs) {
             return runs.parts().size();

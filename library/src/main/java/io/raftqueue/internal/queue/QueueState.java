@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch is applied at most once, however often it arrives. Each member has a session with the epoch (one per
  * start) and serial of its last batch. The same or an earlier serial receives the cached results, a skipped serial
- * yields an {@link Outcome.Gap}, and an older epoch is fenced permanently.
+ * yields an {@link BatchResult.Gap}, and an older epoch is fenced permanently.
  */
 public final class QueueState {
     /** The longest leaderless period that is credited to the wall clock. Equal to the maximum message delay. */
@@ -160,10 +160,10 @@ public final class QueueState {
      * @param index greater than the index of any earlier entry
      * @param entryTime the cluster time of the entry
      */
-    public Outcome apply(long index, long entryTime, CommandBatch batch, Changes changes) {
+    public BatchResult apply(long index, long entryTime, CommandBatch batch, Changes changes) {
         advance(index, entryTime);
         Session session = sessions.get(batch.node());
-        Outcome rejection = checkSequence(session, batch);
+        BatchResult rejection = checkSequence(session, batch);
         if (rejection != null) {
             return rejection;
         }
@@ -178,23 +178,23 @@ public final class QueueState {
         }
         List<Result> results = queues.apply(index, time, batch, changes);
         session.recordResults(batch.serial(), results);
-        return new Outcome.Applied(results);
+        return new BatchResult.Applied(results);
     }
 
     /** Returns why the batch must not be applied, or null if it is the next in sequence. */
-    private @Nullable Outcome checkSequence(@Nullable Session session, CommandBatch batch) {
+    private @Nullable BatchResult checkSequence(@Nullable Session session, CommandBatch batch) {
         if (!members.isEmpty() && !members.contains(batch.node())) {
-            return new Outcome.Fenced(-1);
+            return new BatchResult.Fenced(-1);
         }
         if (session != null && batch.epoch() < session.epoch()) {
-            return new Outcome.Fenced(session.epoch());
+            return new BatchResult.Fenced(session.epoch());
         }
         long last = session == null || batch.epoch() > session.epoch() ? 0 : session.lastSerial();
         if (batch.serial() > last + 1) {
-            return new Outcome.Gap(last + 1);
+            return new BatchResult.Gap(last + 1);
         }
         if (session != null && batch.serial() <= last) {
-            return new Outcome.Duplicate(session.resultsFor(batch.serial()));
+            return new BatchResult.Duplicate(session.resultsFor(batch.serial()));
         }
         return null;
     }

@@ -136,7 +136,7 @@ final class SendRules {
         }
         for (SendOutcome outcome : outcomes) {
             if (outcome.kind() != SendOutcome.Kind.STORED || outcome.leasedId() != 0) {
-                return new Result.Outcomes(outcomes);
+                return new Result.SentWithStatus(outcomes);
             }
         }
         return new Result.Sent(outcomes.get(0).id(), outcomes.size());
@@ -150,7 +150,7 @@ final class SendRules {
     Result sendMany(SendingCommand.SendMany command, BatchContext batch) {
         AtomicSend send = atomicSend(command.sends(), Keys.COMPARED, batch);
         Result.Refused refused = send.check();
-        return refused != null ? refused : new Result.Outcomes(send.store());
+        return refused != null ? refused : new Result.SentWithStatus(send.store());
     }
 
     private static AtomicSend atomicSend(List<TargetedSend> sends, Keys keys, BatchContext batch) {

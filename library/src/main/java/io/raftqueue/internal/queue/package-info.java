@@ -25,7 +25,7 @@
  * <li>{@code TopicRules}: the subscriptions in a {@code Topic}; {@code Publication}: the copies of one command.
  * <li>{@code OutcomeTable}: what became of the messages that have left a queue. Each removal in {@code QueueData} must
  *     name an outcome, so none is inferred; {@code OutcomeRules} adds results and successors, and looks them up;
- *     {@code OutcomeBudget} makes the largest queue forget. {@code Outcome} is unrelated: it describes a batch.
+ *     {@code OutcomeBudget} makes the largest queue forget.
  * <li>{@code SettledDeliveries}: which acks may be retried after a lost response. {@code InterimLevels} reads its older
  *     formats.
  * <li>{@code ReturnableIds}: which taken messages may be returned to the queue; {@code RecentTakes}: their delivery

@@ -12,7 +12,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.heap.JvmHeap;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.StoredSnapshot;
-import io.raftqueue.internal.queue.Outcome;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.List;
@@ -161,12 +161,12 @@ final class Applier {
                     core.membership.nameOf(batch.node()), last.body(0).sentAtMillis(), core.now());
         }
         core.headerSizes.onApplying(batch);
-        Outcome outcome = state.apply(entry.index(), entry.time(), batch, core.stateWatcher);
+        BatchResult outcome = state.apply(entry.index(), entry.time(), batch, core.stateWatcher);
         core.stateWatcher.outcomes.wake(state);
-        if (outcome instanceof Outcome.Fenced || outcome instanceof Outcome.Gap) {
+        if (outcome instanceof BatchResult.Fenced || outcome instanceof BatchResult.Gap) {
             core.forwarded.forget(batch.node(), batch.epoch());
         }
-        if (outcome instanceof Outcome.Applied applied) {
+        if (outcome instanceof BatchResult.Applied applied) {
             recordClientTakes(batch, applied.results());
         }
         if (isLocal && batch.epoch() == core.session.epoch()) {
@@ -231,15 +231,15 @@ final class Applier {
         }
     }
 
-    private void onOutcome(long serial, Outcome outcome) {
-        if (outcome instanceof Outcome.Applied a) {
+    private void onOutcome(long serial, BatchResult outcome) {
+        if (outcome instanceof BatchResult.Applied a) {
             core.snapshots.unread.retain(a.results(), core.now());
             core.session.onApplied(serial, a.results());
-        } else if (outcome instanceof Outcome.Duplicate d) {
+        } else if (outcome instanceof BatchResult.Duplicate d) {
             core.session.onApplied(serial, d.results());
-        } else if (outcome instanceof Outcome.Gap g) {
+        } else if (outcome instanceof BatchResult.Gap g) {
             core.session.resendFrom(g.expectedSerial(), core.now());
-        } else if (outcome instanceof Outcome.Fenced f && f.epoch() >= 0) {
+        } else if (outcome instanceof BatchResult.Fenced f && f.epoch() >= 0) {
             core.session.onFenced(f.epoch(), core.now());
         }
         // Otherwise this node is not a member. If it rejoins, the session resends its batches.

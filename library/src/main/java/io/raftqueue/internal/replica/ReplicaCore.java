@@ -88,7 +88,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     final ClusterWallClock wallClock = new ClusterWallClock(this);
     private final ClockSteps clockSteps = new ClockSteps(this);
     final RestoreMarker restoreMarker;
-    final DueDeliveries deliveries = new DueDeliveries(this);
+    final LeaderMaintenance deliveries = new LeaderMaintenance(this);
     private final OutcomeLimit outcomeLimit = new OutcomeLimit(this);
     private long readyFrom;
     private boolean leaderChanged;

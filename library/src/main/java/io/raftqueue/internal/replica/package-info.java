@@ -24,7 +24,7 @@
  * </ul>
  *
  * <p>Supporting classes: {@code StallDetector} (samples the clocks), {@code ClusterWallClock} (the clock for delays and
- * TTLs), {@code DueDeliveries} (expires leases and delays), {@code OutcomeLimit} (the heap for outcomes),
+ * TTLs), {@code LeaderMaintenance} (expires leases and delays), {@code OutcomeLimit} (the heap for outcomes),
  * {@code SnapshotSchedule}, {@code SnapshotTransfers},
  * {@code StateWatcher} (body locations and stats), {@code LeaderDiskSpace} and {@code DiskWatch}, {@code RestoreMarker}
  * (restored backups).

@@ -415,7 +415,7 @@ public class GoldenCommandsTest {
         lists.put("leased-with-order", List.of(new Result.Leased(5, 300, 1, 5, 300, 3, 77, 0, 0, 2, 302)));
         lists.put(
                 "outcomes",
-                List.of(new Result.Outcomes(List.of(
+                List.of(new Result.SentWithStatus(List.of(
                         new SendOutcome(300, SendOutcome.Kind.STORED, 0, 7),
                         new SendOutcome(301, SendOutcome.Kind.REPLACED, 300, 0),
                         new SendOutcome(301, SendOutcome.Kind.KEPT, 0, 0),

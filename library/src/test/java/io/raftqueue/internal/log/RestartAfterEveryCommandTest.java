@@ -32,9 +32,9 @@ import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.DeadLetterMoves;
-import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.RedrivePage;
 import io.raftqueue.internal.text.HeaderFilter;
@@ -131,8 +131,8 @@ class RestartAfterEveryCommandTest {
 
         private List<Result> apply(long index) {
             Entry entry = log.entry(index);
-            Outcome outcome = state.apply(index, entry.time(), CommandCodec.decode(entry.payload()), this);
-            return ((Outcome.Applied) outcome).results();
+            BatchResult outcome = state.apply(index, entry.time(), CommandCodec.decode(entry.payload()), this);
+            return ((BatchResult.Applied) outcome).results();
         }
 
         /** Kills and restarts the node. Unsynced entries may be lost; they were never acknowledged. */

@@ -71,7 +71,7 @@ public class PeerCodecTest {
         all.put("found", from(new InitialConfiguration(configuration("app1:3001"))));
         all.put("admin-join", from(new Admin(5, Admin.Kind.JOIN, "nöde", "app4:3001", false, 10_000)));
         all.put("admin-remove", from(new Admin(6, Admin.Kind.REMOVE, "node03", "", true, 10_000)));
-        for (AdminResponse.Outcome outcome : AdminResponse.Outcome.values()) {
+        for (AdminResponse.Status outcome : AdminResponse.Status.values()) {
             all.put("admin-answer-" + outcome, from(new AdminResponse(5, outcome, "why")));
         }
         all.put("snapshot-chunk", from(new SnapshotChunk(7, 100, 3, 4096, true, new byte[] {9, 8})));
@@ -174,7 +174,7 @@ public class PeerCodecTest {
                 byte[] bytes = PeerCodec.encode(e);
                 assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
             }
-            byte[] response = PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Outcome.CONFLICT, name)));
+            byte[] response = PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Status.CONFLICT, name)));
             assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
                     .matches("[ -~]*");
         }
@@ -220,7 +220,7 @@ public class PeerCodecTest {
             assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
         }
         byte[] response =
-                PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Outcome.CONFLICT, oversized + oversized)));
+                PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Status.CONFLICT, oversized + oversized)));
         assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
                 .startsWith("xxx");
     }

@@ -26,8 +26,8 @@ import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.OutcomeWatches;
 import io.raftqueue.internal.replica.runtime.Replica;
@@ -326,7 +326,7 @@ public class InMemoryReplica implements Replica {
         var arrived = new ArrayList<String>();
         int before = stats.size();
         var batch = new CommandBatch(stateLevel, incarnation, 1, index, List.of(command));
-        Outcome outcome = state.apply(index, index + ahead, batch, new Changes() {
+        BatchResult outcome = state.apply(index, index + ahead, batch, new Changes() {
             @Override
             public void stored(long queueUid, long firstId, int count, long at, int firstSlot) {
                 for (int i = 0; i < count; i++) {
@@ -362,7 +362,7 @@ public class InMemoryReplica implements Replica {
             options.listeners().forEach(NodeListener::queuesChanged);
         }
         arrived.forEach(queue -> arrivals.forEach(listener -> listener.accept(queue)));
-        return ((Outcome.Applied) outcome).results().get(0);
+        return ((BatchResult.Applied) outcome).results().get(0);
     }
 
     @Override

@@ -80,8 +80,9 @@ class ClientSessionsTest {
 
     private Result apply(Command command) {
         index++;
-        Outcome outcome = state.apply(index, index, new CommandBatch(NODE, 1, index, List.of(command)), Changes.NONE);
-        return ((Outcome.Applied) outcome).results().get(0);
+        BatchResult outcome =
+                state.apply(index, index, new CommandBatch(NODE, 1, index, List.of(command)), Changes.NONE);
+        return ((BatchResult.Applied) outcome).results().get(0);
     }
 
     private static MessageBody message(String key) {

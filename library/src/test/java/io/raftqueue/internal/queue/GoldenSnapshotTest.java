@@ -471,12 +471,12 @@ class GoldenSnapshotTest {
 
     private static void apply(QueueState state, int level, long index, Command... commands) {
         CommandBatch batch = new CommandBatch(level, ONE, 2, index - 2, List.of(commands));
-        assertThat(state.apply(index, 1_000 * index, batch, Changes.NONE)).isInstanceOf(Outcome.Applied.class);
+        assertThat(state.apply(index, 1_000 * index, batch, Changes.NONE)).isInstanceOf(BatchResult.Applied.class);
     }
 
     private static List<Result> results(QueueState state, long index, Command... commands) {
         CommandBatch batch = new CommandBatch(ONE, 2, index - 2, List.of(commands));
-        return ((Outcome.Applied) state.apply(index, 1_000 * index, batch, Changes.NONE)).results();
+        return ((BatchResult.Applied) state.apply(index, 1_000 * index, batch, Changes.NONE)).results();
     }
 
     private static MessageBody message(int size, long sentAt) {

@@ -148,7 +148,7 @@ class HeldDeadLettersTest {
     private Result apply(Command command) {
         long index = state.appliedIndex() + 1;
         var batch = new CommandBatch(level, new UUID(1, 1), 1, index, List.of(command));
-        return ((Outcome.Applied) state.apply(index, 0, batch, new Changes() {}))
+        return ((BatchResult.Applied) state.apply(index, 0, batch, new Changes() {}))
                 .results()
                 .get(0);
     }

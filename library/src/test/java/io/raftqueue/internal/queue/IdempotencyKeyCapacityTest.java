@@ -210,7 +210,7 @@ class IdempotencyKeyCapacityTest {
     private static Result apply(QueueState state, long index, long time, Command command) {
         var batch = new CommandBatch(
                 Math.max(CommandCodec.LEVEL_8, state.level()), new UUID(1, 1), 1, index, List.of(command));
-        return ((Outcome.Applied) state.apply(index, time, batch, Changes.NONE))
+        return ((BatchResult.Applied) state.apply(index, time, batch, Changes.NONE))
                 .results()
                 .get(0);
     }

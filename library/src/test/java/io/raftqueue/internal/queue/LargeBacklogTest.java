@@ -336,7 +336,7 @@ class LargeBacklogTest {
                 released += count;
             }
         };
-        return ((Outcome.Applied) state.apply(index, time, batch, changes))
+        return ((BatchResult.Applied) state.apply(index, time, batch, changes))
                 .results()
                 .get(0);
     }

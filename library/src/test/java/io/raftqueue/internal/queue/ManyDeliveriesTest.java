@@ -435,7 +435,7 @@ class ManyDeliveriesTest {
 
     private Result apply(int serial, Command command) {
         var batch = new CommandBatch(level, new UUID(1, 1), 1, serial, List.of(command));
-        return ((Outcome.Applied) state.apply(serial, time, batch, Changes.NONE))
+        return ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
                 .results()
                 .get(0);
     }

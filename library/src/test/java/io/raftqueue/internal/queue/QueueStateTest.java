@@ -75,17 +75,17 @@ class QueueStateTest {
                 CommandCodec.LEVEL_7, NODE, 1, 1, List.of(new SendingCommand.SendEach("orders", messages)));
 
         assertThat(state.apply(1, 0, batch, Changes.NONE))
-                .isEqualTo(new Outcome.Applied(List.of(new Result.SentEach(List.of(1L, 2L, 2L)))));
+                .isEqualTo(new BatchResult.Applied(List.of(new Result.SentEach(List.of(1L, 2L, 2L)))));
     }
 
-    private Outcome sendWithKey(int level, long serial, String key) {
+    private BatchResult sendWithKey(int level, long serial, String key) {
         var body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, key);
         var send = new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, -1)));
         return state.apply(serial, 0, new CommandBatch(level, NODE, 1, serial, List.of(send)), Changes.NONE);
     }
 
-    private static Outcome sentAs(long id) {
-        return new Outcome.Applied(List.of(new Result.SentEach(List.of(id))));
+    private static BatchResult sentAs(long id) {
+        return new BatchResult.Applied(List.of(new Result.SentEach(List.of(id))));
     }
 
     @Test
@@ -175,8 +175,8 @@ class QueueStateTest {
         QueueState restored = QueueState.restore(state.snapshot());
         restored.retainSessions(Set.of(NODE, OTHER));
 
-        assertThat(restored.apply(2, 0, batch(1), Changes.NONE)).isEqualTo(new Outcome.Fenced(2));
-        assertThat(restored.apply(3, 0, batch(2), Changes.NONE)).isEqualTo(new Outcome.Fenced(2));
+        assertThat(restored.apply(2, 0, batch(1), Changes.NONE)).isEqualTo(new BatchResult.Fenced(2));
+        assertThat(restored.apply(3, 0, batch(2), Changes.NONE)).isEqualTo(new BatchResult.Fenced(2));
         assertThat(restored.sessionEpoch(NODE)).isEqualTo(2);
     }
 
@@ -344,7 +344,7 @@ class QueueStateTest {
                 1,
                 List.of(new Command.SendAll("orders", List.of(body, body, body)), new Command.Take("orders", 3)));
 
-        var outcome = (Outcome.Applied) state.apply(1, 0, batch, Changes.NONE);
+        var outcome = (BatchResult.Applied) state.apply(1, 0, batch, Changes.NONE);
 
         assertThat(((Result.Taken) outcome.results().get(1)).count()).isEqualTo(3);
     }
@@ -459,7 +459,7 @@ class QueueStateTest {
 
     private Result apply(int serial, Command command, Changes changes) {
         var batch = new CommandBatch(CommandCodec.LEVEL, NODE, 1, serial, List.of(command));
-        return ((Outcome.Applied) state.apply(serial, time, batch, changes))
+        return ((BatchResult.Applied) state.apply(serial, time, batch, changes))
                 .results()
                 .get(0);
     }

@@ -550,7 +550,7 @@ final class ReferenceModel {
             return sendWithMode(queue, send);
         } else if (command instanceof SendingCommand.SendMany many) {
             Result refused = check(many.sends(), KeyUse.COMPARED, null);
-            return refused != null ? refused : new Result.Outcomes(store(many.sends(), KeyUse.COMPARED, null));
+            return refused != null ? refused : new Result.SentWithStatus(store(many.sends(), KeyUse.COMPARED, null));
         } else if (command instanceof SendingCommand.Cancel cancel) {
             return cancel(queue == null ? new ModelQueue(0, 1) : queue, cancel.name());
         } else if (command instanceof MoveDeadLetters move) {
@@ -1365,7 +1365,7 @@ final class ReferenceModel {
         return outcomes.stream()
                         .allMatch(outcome -> outcome.kind() == SendOutcome.Kind.STORED && outcome.leasedId() == 0)
                 ? new Result.Sent(outcomes.get(0).id(), outcomes.size())
-                : new Result.Outcomes(outcomes);
+                : new Result.SentWithStatus(outcomes);
     }
 
     private record Attempt(ModelQueue queue, String retryId, List<MessageBody> contents) {}

@@ -167,7 +167,7 @@ class ReleasedHistoriesTest {
         Result apply(Command... commands) {
             long index = state.appliedIndex() + 1;
             var batch = new CommandBatch(8, NODES[0], 1, index, List.of(commands));
-            List<Result> results = ((Outcome.Applied) state.apply(index, index, batch, Changes.NONE)).results();
+            List<Result> results = ((BatchResult.Applied) state.apply(index, index, batch, Changes.NONE)).results();
             checksum.update(ResultCodec.encode(results));
             checksum.update(state.snapshot());
             return results.get(0);
@@ -226,8 +226,8 @@ class ReleasedHistoriesTest {
                 }
                 byte[] bytes =
                         CommandCodec.encode(new CommandBatch(level, NODES[member], epochs[member], serial, commands));
-                Outcome outcome = state.apply(index, time, CommandCodec.decode(bytes), Changes.NONE);
-                List<Result> results = ((Outcome.Applied) outcome).results();
+                BatchResult outcome = state.apply(index, time, CommandCodec.decode(bytes), Changes.NONE);
+                List<Result> results = ((BatchResult.Applied) outcome).results();
                 results.forEach(this::remember);
                 resultsChecksum.update(ResultCodec.encode(results));
                 if (newest >= 7) {

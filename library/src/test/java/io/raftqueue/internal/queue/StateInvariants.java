@@ -106,7 +106,7 @@ public final class StateInvariants {
     }
 
     /** Like {@link QueueState#apply}. */
-    public Outcome apply(long index, long time, CommandBatch batch, Changes changes) {
+    public BatchResult apply(long index, long time, CommandBatch batch, Changes changes) {
         List<Command> commands = batch.commands().stream().map(Command::unwrap).toList();
         List<ReplicatedQueueStats> before = state.allStats();
         redrives.before(commands);
@@ -114,9 +114,9 @@ public final class StateInvariants {
         var outcomes = new OutcomeInvariants(state, before, onViolation);
         var recorder = new Recorder(batch.commands(), topics, outcomes, changes);
         long reads = -state.trackedReads();
-        Outcome outcome = state.apply(index, time, batch, recorder);
+        BatchResult outcome = state.apply(index, time, batch, recorder);
         reads += state.trackedReads();
-        if (outcome instanceof Outcome.Applied applied) {
+        if (outcome instanceof BatchResult.Applied applied) {
             long allowedReads = READS_PER_MESSAGE * (1 + changedMessages(before));
             for (int i = 0; i < commands.size(); i++) {
                 Command command = commands.get(i);

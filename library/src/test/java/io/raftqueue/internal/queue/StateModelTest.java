@@ -318,10 +318,10 @@ class StateModelTest {
             expireAllDue();
             model.advance(index, time());
             OutcomeModel.compare(model, state, bodies);
-            Outcome outcome = applyNow(bytes);
+            BatchResult outcome = applyNow(bytes);
             model.proposer = batch.node();
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
-            assertThat(outcome).isEqualTo(new Outcome.Applied(expected));
+            assertThat(outcome).isEqualTo(new BatchResult.Applied(expected));
             expected.forEach(result -> result.parts().forEach(this::recordDeliveries));
             sent.get(member).add(new Sent(epochs[member], bytes, expected));
         }
@@ -360,36 +360,36 @@ class StateModelTest {
             }
             int back = random.nextInt(Math.min(all.size(), 20));
             Sent old = all.get(all.size() - 1 - back);
-            Outcome outcome = apply(old.batch());
+            BatchResult outcome = apply(old.batch());
             if (old.epoch() < state.sessions().get(node(member)).epoch()) {
-                assertThat(outcome).isInstanceOf(Outcome.Fenced.class);
+                assertThat(outcome).isInstanceOf(BatchResult.Fenced.class);
             } else {
                 List<Result> kept = back < Session.MAX_CACHED_RESULTS ? old.results() : null;
-                assertThat(outcome).isEqualTo(new Outcome.Duplicate(kept));
+                assertThat(outcome).isEqualTo(new BatchResult.Duplicate(kept));
             }
         }
 
         private void skipAhead(int member) {
             long next = serial(member) + 1;
             byte[] bytes = CommandCodec.encode(batch(member, next + 1 + random.nextInt(3)));
-            assertThat(apply(bytes)).isEqualTo(new Outcome.Gap(next));
+            assertThat(apply(bytes)).isEqualTo(new BatchResult.Gap(next));
         }
 
         private void restart(int member) {
             epochs[member] += 1 + random.nextInt(2);
         }
 
-        private Outcome apply(byte[] bytes) {
+        private BatchResult apply(byte[] bytes) {
             index += 1 + random.nextInt(3);
             return applyNow(bytes);
         }
 
-        private Outcome applyNow(byte[] bytes) {
+        private BatchResult applyNow(byte[] bytes) {
             encoded = bytes;
             List<String> calls = new ArrayList<>();
             List<String> twinCalls = new ArrayList<>();
-            Outcome outcome = invariants.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
-            Outcome twin =
+            BatchResult outcome = invariants.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
+            BatchResult twin =
                     restored.apply(index, time(), CommandCodec.decode(bytes), recording(twinCalls, Changes.NONE));
             assertThat(twin).isEqualTo(outcome);
             assertThat(twinCalls).isEqualTo(calls);

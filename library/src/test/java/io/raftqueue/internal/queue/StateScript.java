@@ -240,15 +240,15 @@ final class StateScript implements Changes {
         index++;
         CommandBatch batch = CommandCodec.decode(encoded);
         keepBodies(encoded);
-        Outcome outcome = state.apply(index, 1_000 * index + timeOffset, batch, this);
-        if (outcome instanceof Outcome.Applied applied) {
+        BatchResult outcome = state.apply(index, 1_000 * index + timeOffset, batch, this);
+        if (outcome instanceof BatchResult.Applied applied) {
             return text(applied.results());
-        } else if (outcome instanceof Outcome.Duplicate duplicate) {
+        } else if (outcome instanceof BatchResult.Duplicate duplicate) {
             List<Result> cached = duplicate.results();
             return cached == null ? "duplicate, answer not kept" : "duplicate of: " + text(cached);
-        } else if (outcome instanceof Outcome.Gap gap) {
+        } else if (outcome instanceof BatchResult.Gap gap) {
             return "gap, " + gap.expectedSerial() + " expected";
-        } else if (outcome instanceof Outcome.Fenced fenced) {
+        } else if (outcome instanceof BatchResult.Fenced fenced) {
             return fenced.epoch() < 0 ? "fenced, no member" : "fenced by epoch " + fenced.epoch();
         }
         throw new IllegalStateException("unexpected " + outcome);
@@ -618,7 +618,7 @@ final class StateScript implements Changes {
             return "ids " + sent.ids().stream().map(String::valueOf).collect(Collectors.joining(" "));
         } else if (result instanceof Result.Runs runs) {
             return runs.parts().stream().map(this::text).collect(Collectors.joining(" | "));
-        } else if (result instanceof Result.Outcomes sent) {
+        } else if (result instanceof Result.SentWithStatus sent) {
             return orNone(sent.outcomes().stream().map(StateScript::outcome));
         } else if (result instanceof Result.Cancelled cancelled) {
             return (cancelled.id() == 0 ? "nothing waits" : "cancelled " + cancelled.id())

@@ -69,7 +69,7 @@ final class StateWithLog {
         };
         index++;
         var batch = new CommandBatch(level, NODE, 1, index, List.copyOf(commands));
-        return ((Outcome.Applied) state.apply(index, time, batch, changes)).results();
+        return ((BatchResult.Applied) state.apply(index, time, batch, changes)).results();
     }
 
     /** Continues with a state that is restored from a snapshot. */

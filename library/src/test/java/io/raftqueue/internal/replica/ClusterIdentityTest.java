@@ -124,7 +124,7 @@ class ClusterIdentityTest {
                 core,
                 new AdminResponse(
                         MembershipRequests.SELF_JOIN_REQUEST_ID,
-                        AdminResponse.Outcome.UNKNOWN_MEMBER,
+                        AdminResponse.Status.UNKNOWN_MEMBER,
                         "node02 was removed"));
         assertThat(node.status(core).notReady().toString()).contains("node02 was removed");
     }
@@ -168,7 +168,7 @@ class ClusterIdentityTest {
                 restarted,
                 new AdminResponse(
                         MembershipRequests.SELF_JOIN_REQUEST_ID,
-                        AdminResponse.Outcome.UNKNOWN_MEMBER,
+                        AdminResponse.Status.UNKNOWN_MEMBER,
                         "node02 was removed"));
         assertThat(node.status(restarted).removed()).isTrue();
         assertThat(node.membersChanged).isEqualTo(notifications + 1);
@@ -197,7 +197,7 @@ class ClusterIdentityTest {
         node.receive(
                 core,
                 new AdminResponse(
-                        MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Outcome.CONFLICT, "stop one of them"));
+                        MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Status.CONFLICT, "stop one of them"));
         assertThat(core.membership.cluster().joinProblem()).contains("stop one of them");
         node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.voters(2))));
         assertThat(core.membership.cluster().joinProblem()).isNull();

@@ -5,8 +5,8 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.StateInvariants;
 import io.raftqueue.internal.replica.call.ClientSession;
@@ -123,10 +123,10 @@ final class CommittedHistory {
             listener.noLeaderFor(state.wallClockOffset() - before);
         } else {
             CommandBatch batch = CommandCodec.decode(e.payload());
-            Outcome outcome = invariants == null
+            BatchResult outcome = invariants == null
                     ? state.apply(e.index(), e.time(), batch, Changes.NONE)
                     : invariants.apply(e.index(), e.time(), batch, Changes.NONE);
-            if (outcome instanceof Outcome.Applied applied) {
+            if (outcome instanceof BatchResult.Applied applied) {
                 listener.applied(e.index(), state.time(), batch, applied.results());
                 for (int i = 0; i < batch.commands().size(); i++) {
                     recordResult(

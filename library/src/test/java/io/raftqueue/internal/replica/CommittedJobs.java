@@ -122,7 +122,7 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
                     send.sendings().get(0),
                     result instanceof Result.Sent sent
                             ? new Result.SendOutcome(sent.firstId(), Result.SendOutcome.Kind.STORED, 0, 0)
-                            : ((Result.Outcomes) result).outcomes().get(0));
+                            : ((Result.SentWithStatus) result).outcomes().get(0));
         } else if (command instanceof SendingCommand.Cancel cancel) {
             remove(waiting(cancel.name()), ((Result.Cancelled) result).id());
         } else if (command instanceof DeliveryCommand.Lease) {

@@ -10,7 +10,7 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
-import io.raftqueue.internal.queue.Outcome;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.QueueState;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +89,7 @@ class StateWatcherTest {
         for (int i = 1; i <= 5; i++) {
             Command next = commands.get(i - 1);
             var batch = new CommandBatch(CommandCodec.LEVEL, new UUID(0, 1), 1, i, List.of(next));
-            var applied = (Outcome.Applied) state.apply(i, 0, batch, stored);
+            var applied = (BatchResult.Applied) state.apply(i, 0, batch, stored);
             if (applied.results().get(0) instanceof Result.Leased leased) {
                 var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
                 commands.add(new SendingCommand.AckAndSend(

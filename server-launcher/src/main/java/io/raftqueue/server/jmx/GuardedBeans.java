@@ -138,7 +138,7 @@ final class GuardedBeans implements InvocationHandler {
             }
             default -> {
                 List<?> rest = Stream.of(args).skip(1).toList();
-                audit(method.getName(), args.length == 0 ? null : args[0], rest, Outcome.REFUSED);
+                audit(method.getName(), args.length == 0 ? null : args[0], rest, AuditResult.REFUSED);
                 throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
             }
         }
@@ -217,44 +217,44 @@ final class GuardedBeans implements InvocationHandler {
                 authorizeChange(client, namesQueue ? String.valueOf(values.get(0)) : queue, operation);
             }
         } catch (SecurityException | InstanceNotFoundException denied) {
-            audit(operation, bean, values, Outcome.REFUSED);
+            audit(operation, bean, values, AuditResult.REFUSED);
             throw denied;
         }
         boolean auditFirst = changes && queue == null; // an operation on the node may end the process
         if (auditFirst) {
-            audit(operation, bean, values, Outcome.ALLOWED);
+            audit(operation, bean, values, AuditResult.ALLOWED);
         }
         Object result;
         try {
             result = callAs(caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
         } catch (SecurityException deniedForSecondQueue) {
-            audit(operation, bean, values, Outcome.REFUSED);
+            audit(operation, bean, values, AuditResult.REFUSED);
             throw deniedForSecondQueue;
         } catch (Throwable failure) {
             if (changes) {
-                audit(operation, bean, values, Outcome.FAILED);
+                audit(operation, bean, values, AuditResult.FAILED);
             }
             throw failure;
         }
         if (changes && !auditFirst) {
-            audit(operation, bean, values, Outcome.ALLOWED);
+            audit(operation, bean, values, AuditResult.ALLOWED);
         }
         return result;
     }
 
-    private enum Outcome {
+    private enum AuditResult {
         ALLOWED(""),
         REFUSED(" refused"),
         FAILED(" failed");
 
         private final String suffix;
 
-        Outcome(String suffix) {
+        AuditResult(String suffix) {
             this.suffix = suffix;
         }
     }
 
-    private void audit(String operation, @Nullable Object subject, List<?> arguments, Outcome outcome) {
+    private void audit(String operation, @Nullable Object subject, List<?> arguments, AuditResult outcome) {
         Audit.log(authenticated.name(), from, Audit.jmxCall(operation, subject, arguments) + outcome.suffix);
     }
 

@@ -285,7 +285,7 @@ public final class Call implements AuthContext {
         }
         deadline = System.nanoTime() + inFlight.limits.bodyTimeout().toNanos();
         var reading =
-                new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Outcome() {
+                new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Listener() {
                     @Override
                     public void onProgress(int bytes) {
                         extendDeadline(bytes, inFlight.limits.bodyTimeout());

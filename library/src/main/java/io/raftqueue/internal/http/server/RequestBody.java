@@ -42,7 +42,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final int TRUSTED_FRACTION = 8;
 
     /** Receives the result of reading. Apart from {@link #onProgress}, exactly one method is called, once. */
-    public interface Outcome {
+    public interface Listener {
         /** Called when this many more bytes have arrived, and the body is still incomplete. */
         void onProgress(int bytes);
 
@@ -58,7 +58,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private final int limit;
     private final BodyMemory memory;
     private final BandwidthLimiter limiter;
-    private final Outcome outcome;
+    private final Listener outcome;
     private byte[] bytes = NOTHING;
     private int size;
     private int capacity;
@@ -76,7 +76,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
 
     private boolean done;
 
-    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, BandwidthLimiter limiter, Outcome outcome) {
+    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, BandwidthLimiter limiter, Listener outcome) {
         this.exchange = exchange;
         this.limit = limit;
         this.maxCapacity = limit;

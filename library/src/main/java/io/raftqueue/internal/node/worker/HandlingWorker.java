@@ -506,7 +506,7 @@ final class HandlingWorker<T> implements Worker {
                 unsettled.add(message);
             }
         }
-        var outcome = new Outcome<>(
+        var outcome = new HandlerResult<>(
                 settlement, unsettled, submitted == null ? List.of() : List.copyOf(submitted.values()), ordered);
         Returned<T> returned = ask((machine, now) -> onHandlerReturned(task, context, outcome, libraryThread, now));
         if (submitted != null) {
@@ -523,7 +523,7 @@ final class HandlingWorker<T> implements Worker {
     private Returned<T> onHandlerReturned(
             Task<LeasedDelivery<T>> task,
             HandlerContext context,
-            Outcome<LeasedDelivery<T>> outcome,
+            HandlerResult<LeasedDelivery<T>> outcome,
             boolean libraryThread,
             long now) {
         synchronized (lock) {

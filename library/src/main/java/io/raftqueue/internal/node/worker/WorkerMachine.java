@@ -439,7 +439,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Returns the next invocation to execute on the same thread, or null if the task has ended. */
     @Nullable
-    Invocation<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
+    Invocation<M> handlerReturned(Task<M> task, HandlerResult<M> outcome, long now) {
         Invocation<M> invocation = task.invocation();
         boolean abandoned = invocation.state == Invocation.State.ABANDONED;
         boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;

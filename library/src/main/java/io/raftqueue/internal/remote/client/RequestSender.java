@@ -408,7 +408,7 @@ final class RequestSender {
      *
      * @param retryNow whether a retry needs no backoff, because no server has failed
      */
-    private record Outcome(
+    private record AttemptResult(
             @Nullable ServerReply reply, @Nullable RuntimeException failure, boolean retryNow) {
         boolean isFinal() {
             return reply != null || failure != null;
@@ -416,7 +416,7 @@ final class RequestSender {
     }
 
     private void send(Lane lane, LaneRequest request) {
-        Outcome outcome = attempt(lane, request);
+        AttemptResult outcome = attempt(lane, request);
         if (!awaitOldest(lane, request)) {
             return;
         }
@@ -447,32 +447,32 @@ final class RequestSender {
         }
     }
 
-    private Outcome attempt(Lane lane, LaneRequest request) {
-        Outcome outcome;
+    private AttemptResult attempt(Lane lane, LaneRequest request) {
+        AttemptResult outcome;
         boolean retryable;
         LaneSession.State session = null;
         try {
             ServerReply reply = servers.attempt(request.exchange, request.toClientRequest());
             session = LaneRequest.sessionState(reply);
-            outcome = new Outcome(reply, null, true);
+            outcome = new AttemptResult(reply, null, true);
             retryable = session == LaneSession.State.EXPIRED;
         } catch (AttemptFailure e) {
             if (e.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
                 request.outOfOrder = true;
                 servers.roundTrips.suspendPipelining(clock.nanoTime());
             }
-            outcome = new Outcome(
+            outcome = new AttemptResult(
                     null, null, e.kind == AttemptFailure.Kind.OUT_OF_ORDER || e.kind == AttemptFailure.Kind.ABORTED);
             retryable = true;
         } catch (ClusterBinding.ClusterChangedException e) {
-            outcome = new Outcome(null, request.abandoned(String.valueOf(e.getMessage())), true);
+            outcome = new AttemptResult(null, request.abandoned(String.valueOf(e.getMessage())), true);
             retryable = true;
         } catch (RuntimeException | Error e) {
             RuntimeException failure =
                     e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
             request.exchange.maybeApplied |= request.exchange.written != null; // its response was never read
             boolean unknown = request.exchange.maybeApplied && !(e instanceof OutcomeUnknownException);
-            outcome = new Outcome(null, unknown ? Server.rejectedOnRetry(String.valueOf(e)) : failure, true);
+            outcome = new AttemptResult(null, unknown ? Server.rejectedOnRetry(String.valueOf(e)) : failure, true);
             retryable = e instanceof MessageTooLargeException && request.calls.size() > 1;
         }
         lock.lock();
@@ -516,7 +516,7 @@ final class RequestSender {
      * Queues the calls in flight again if none of them was applied, so that they can time out as "not applied", be split,
      * or use a new session.
      */
-    private boolean rollBack(Lane lane, LaneRequest oldest, Outcome outcome) {
+    private boolean rollBack(Lane lane, LaneRequest oldest, AttemptResult outcome) {
         lock.lock();
         try {
             if (oldest.stage != LaneRequest.Stage.NOT_APPLIED) {
@@ -537,7 +537,7 @@ final class RequestSender {
         }
     }
 
-    private void finish(Lane lane, LaneRequest request, Outcome outcome) {
+    private void finish(Lane lane, LaneRequest request, AttemptResult outcome) {
         long tookNanos = clock.nanoTime() - request.exchange.startedAt;
         ServerReply reply = outcome.reply;
         Rejections rejections = null;

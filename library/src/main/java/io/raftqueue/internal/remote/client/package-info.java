@@ -1,5 +1,5 @@
 /**
- * The backend of the Java client. A client reuses all of {@code io.raftqueue.internal.node} on {@code RemoteReplica},
+ * The backend of the Java client. A client reuses all of {@code io.raftqueue.internal.node} on {@code RemoteBackend},
  * which sends requests to servers. Read in this order:
  *
  * <ul>

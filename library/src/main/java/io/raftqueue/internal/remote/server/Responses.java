@@ -121,7 +121,7 @@ final class Responses {
             IntPredicate mayFetch,
             long waitedMillis,
             List<Command> submitted) {
-        var outcomes = new Outcomes(commands.size(), submitted);
+        var outcomes = new PendingResults(commands.size(), submitted);
         for (int i = 0; i < commands.size(); i++) {
             int position = i;
             var unused = commands.get(i)
@@ -149,14 +149,14 @@ final class Responses {
     }
 
     /** The outcomes of a request's commands, which complete in any order. */
-    private static final class Outcomes {
+    private static final class PendingResults {
         private final @Nullable Result[] results;
         private final @Nullable Throwable[] failures;
         private final List<Command> submitted;
         private final AtomicInteger remaining;
         private final CompletableFuture<Void> all = new CompletableFuture<>();
 
-        Outcomes(int commands, List<Command> submitted) {
+        PendingResults(int commands, List<Command> submitted) {
             this.submitted = submitted;
             results = new Result[commands];
             failures = new Throwable[commands];
@@ -172,7 +172,8 @@ final class Responses {
         }
     }
 
-    private ProtocolResponse applied(List<String> queues, Outcomes outcomes, List<Body> bodies, long waitedMillis) {
+    private ProtocolResponse applied(
+            List<String> queues, PendingResults outcomes, List<Body> bodies, long waitedMillis) {
         Set<String> changed = new LinkedHashSet<>();
         List<@Nullable Result> results = new ArrayList<>(queues.size());
         Map<Integer, ClientFailure> failures = new HashMap<>();
@@ -222,7 +223,7 @@ final class Responses {
      * Returns the fetched bodies, and shortens the results to them. Returns null if {@code blocking} is false and that
      * requires blocking.
      */
-    private @Nullable FetchedBodies read(List<String> queues, Outcomes outcomes, boolean blocking) {
+    private @Nullable FetchedBodies read(List<String> queues, PendingResults outcomes, boolean blocking) {
         var reader = new FetchedBodies(backend, blocking);
         for (int i = 0; i < queues.size(); i++) {
             Result result = outcomes.results[i];

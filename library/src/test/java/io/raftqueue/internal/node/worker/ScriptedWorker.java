@@ -237,7 +237,7 @@ final class ScriptedWorker {
         List<Message> unsettled = task.invocation().messages.stream()
                 .filter(message -> !message.settled)
                 .toList();
-        var outcome = new Outcome<>(settlement, unsettled, submitted, false);
+        var outcome = new HandlerResult<>(settlement, unsettled, submitted, false);
         report(time -> machine.handlerReturned(task, outcome, time));
     }
 

@@ -531,7 +531,7 @@ final class SimulatedWorker {
                     .values()
                     .forEach(together -> together.forEach(each -> owed.put(each, together)));
         }
-        var outcome = new Outcome<>(
+        var outcome = new HandlerResult<>(
                 end == Ending.THROWS ? Settlement.nack("failed") : Settlement.ack(),
                 unsettled,
                 submitted,

@@ -136,7 +136,7 @@ class WorkerDelaysTest {
         machine.leased(start(), handled, 20, Long.MAX_VALUE, false, 0);
         Task<Message> task = ((Effect.Start<Message>) take(Effect.Start.class)).task();
         assertThat(machine.taskStarted(task, 0)).isNotNull();
-        var outcome = new Outcome<Message>(settlement, handled, List.of(), false);
+        var outcome = new HandlerResult<Message>(settlement, handled, List.of(), false);
         assertThat(machine.handlerReturned(task, outcome, 0)).isNull();
         var command = ((Effect.Settle<Message>) take(Effect.Settle.class)).command();
         if (failed) {

@@ -107,7 +107,7 @@ class InterruptedWriteTest {
         return tls ? trust : null;
     }
 
-    private CompletableFuture<Result> send(RemoteReplica client, String text) {
+    private CompletableFuture<Result> send(RemoteBackend client, String text) {
         var message = new MessageBody(text.getBytes(UTF_8), "text/plain", Map.of(), 0, null);
         long deadline = interruptsWriter.nanoTime() + Duration.ofSeconds(10).toNanos();
         return client.submit(new Command.Send(name, message), deadline, late -> {});
@@ -116,7 +116,7 @@ class InterruptedWriteTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void sendIsRetriedOnTheSameServerAndAppliedOnce(boolean tls) {
-        var client = new RemoteReplica(
+        var client = new RemoteBackend(
                 name, Duration.ofSeconds(10), addresses(tls), trust(tls), FixedToken.NONE, interruptsWriter);
         try {
             send(client, "first").join();

@@ -21,7 +21,7 @@ class RemoteReplicaTest {
     private final SingleNodeFixture lone = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(lone.node).address("localhost:0").start();
-    private final RemoteReplica remote = new RemoteReplica(
+    private final RemoteBackend remote = new RemoteBackend(
             "client",
             Duration.ofSeconds(10),
             ServerAddresses.parse(List.of(http.address())).all(),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * hold its lock while it completes calls, or closing a worker could deadlock the whole client.
  */
 class RequestSenderTest {
-    private final RemoteReplica withoutServer = new RemoteReplica(
+    private final RemoteBackend withoutServer = new RemoteBackend(
             "client",
             Duration.ofSeconds(10),
             ServerAddresses.parse(List.of("localhost:" + FreePorts.one())).all(),

@@ -16,8 +16,8 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
-import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Collections;
@@ -552,7 +552,7 @@ class HeapCapacityTest {
     private Result apply(Command command) {
         serial++;
         var batch = new CommandBatch(new UUID(1, 1), 1, serial, List.of(command));
-        return ((Outcome.Applied) state.apply(serial, time, batch, Changes.NONE))
+        return ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
                 .results()
                 .get(0);
     }

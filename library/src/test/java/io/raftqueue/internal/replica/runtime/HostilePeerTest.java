@@ -104,7 +104,7 @@ class HostilePeerTest {
             case 3 -> new SnapshotProgress(number(), number(), random.nextBoolean());
             case 4 -> new Hello(NOBODY);
             case 5 -> new HelloResponse("ghost", NOBODY, "", cluster, true, "node01", NOBODY, NOBODY);
-            case 6 -> new AdminResponse(number(), AdminResponse.Outcome.CONFLICT, "go away");
+            case 6 -> new AdminResponse(number(), AdminResponse.Status.CONFLICT, "go away");
             case 7 -> new Presence(random.nextBoolean());
             case 8 ->
                 new InitialConfiguration(InternalEntryCodec.encode(

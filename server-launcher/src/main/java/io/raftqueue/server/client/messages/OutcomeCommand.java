@@ -20,7 +20,11 @@ import picocli.CommandLine.Parameters;
         customSynopsis = "queue outcome QUEUE ID|--key=KEY [--wait[=TIME]] [--result] [OPTIONS]",
         description =
                 "Show what has become of a message, with its result or error. The queue needs the setting keepOutcomes.",
-        footer = {"", "Exit codes: 0 if the message is done; 1 on failure; 2 on a usage error;", Outcomes.EXIT_CODES})
+        footer = {
+            "",
+            "Exit codes: 0 if the message is done; 1 on failure; 2 on a usage error;",
+            OutcomeLookups.EXIT_CODES
+        })
 public final class OutcomeCommand extends SingleQueueCommand {
     @Parameters(
             index = "1",
@@ -51,8 +55,8 @@ public final class OutcomeCommand extends SingleQueueCommand {
         Duration maxWait = wait.duration();
         ClusterClient.checkQueue(queue);
         Output out = server.output();
-        var outcomes = new Outcomes(server.connect(), queue, out.isJson() && !resultOnly);
-        Outcomes.Outcome outcome =
+        var outcomes = new OutcomeLookups(server.connect(), queue, out.isJson() && !resultOnly);
+        OutcomeLookups.Outcome outcome =
                 id != null ? outcomes.byId(id, maxWait) : outcomes.byKey(Objects.requireNonNull(key), maxWait);
         if (!out.isJson() && !resultOnly) {
             out.printResult(outcome.summary());

@@ -55,7 +55,7 @@ public interface QueueClient extends AutoCloseable {
         int level = ProtocolProbe.level(cluster, roles);
         return level >= CommandCodec.LEVEL_6 // it is lower while any member runs 0.1.0
                 ? new LibraryQueueClient(cluster.openClient(timeout), level >= CommandCodec.LEVEL_7)
-                : new LegacyQueueClient(cluster, timeout);
+                : new PlainRoutesClient(cluster, timeout);
     }
 
     /**

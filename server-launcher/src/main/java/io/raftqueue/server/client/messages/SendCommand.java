@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Exit codes: 0 if everything was stored; 1 if not; 2 on a usage error.",
-            "With --wait: 0 if the message is done; " + Outcomes.EXIT_CODES
+            "With --wait: 0 if the message is done; " + OutcomeLookups.EXIT_CODES
         })
 public final class SendCommand implements Callable<Integer> {
     /** The largest {@code maxMessageBytes} that a node can have. */
@@ -197,7 +197,7 @@ public final class SendCommand implements Callable<Integer> {
     private int sendAndWait(ClusterClient cluster, SendOptions options, Duration maxWait)
             throws InterruptedException, IOException {
         byte[] body = body();
-        var outcomes = new Outcomes(cluster.retryingFor(QueueClient.RETRY_TIMEOUT), queue, server.asksForJson());
+        var outcomes = new OutcomeLookups(cluster.retryingFor(QueueClient.RETRY_TIMEOUT), queue, server.asksForJson());
         try {
             outcomes.checkAvailable();
         } catch (CommandFailure e) {

@@ -17,7 +17,7 @@ import java.util.UUID;
  *
  * @param asJson whether they are printed as that API shows them; otherwise the exact bytes of results are fetched
  */
-record Outcomes(ClusterClient cluster, String queue, boolean asJson) {
+record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
     static final String EXIT_CODES =
             "3 if its outcome is unknown; 4 if it is not finished; 5 if it is dead; 6 if it expired; 7 if it was cancelled; 8 if it was taken or moved.";
 

@@ -59,7 +59,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The backend of a client, which reaches the cluster through its servers. */
-public final class RemoteReplica implements ClientBackend, OutcomeSource {
+public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private static final long TICK_MILLIS = 20;
     private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
@@ -125,7 +125,7 @@ public final class RemoteReplica implements ClientBackend, OutcomeSource {
      * @param tls null for plain HTTP
      * @param token called for each request; returns null for no token
      */
-    public RemoteReplica(
+    public RemoteBackend(
             String name,
             Duration deadline,
             List<ServerAddress> servers,

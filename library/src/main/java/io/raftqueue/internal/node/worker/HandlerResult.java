@@ -11,5 +11,5 @@ import java.util.List;
  * @param ordered whether the settlement must be submitted by the handler's thread, to follow its other calls
  * @param <M> the message type
  */
-record Outcome<M extends HeldMessage>(
+record HandlerResult<M extends HeldMessage>(
         Settlement settlement, List<M> unsettled, List<Settlements.Command<M>> submitted, boolean ordered) {}

@@ -5,12 +5,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Expires leases and delays on time. They expire with the first log entry after their deadline; if there is no such
- * entry, the leader appends one. It also runs the leader's other maintenance of messages.
+ * Runs the leader's maintenance of messages. Leases and delays expire with the first log entry after their deadline; if
+ * there is no such entry, the leader appends one.
  *
  * <p>Owned by the Raft thread.
  */
-final class DueDeliveries {
+final class LeaderMaintenance {
     /** Leases and delays that expire within this interval share one entry. */
     private static final long EXPIRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -30,7 +30,7 @@ final class DueDeliveries {
     private long movedTo = -1;
     private long movedAt;
 
-    DueDeliveries(ReplicaCore core) {
+    LeaderMaintenance(ReplicaCore core) {
         this.core = core;
         this.expiring = new OwnCommand(core);
         this.cleaner = new LogCleaner(core);

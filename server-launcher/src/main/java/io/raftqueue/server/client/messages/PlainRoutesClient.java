@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * to the plain routes for each call. Those nodes do not deduplicate requests, so a send, requeue or purge whose response
  * is lost is not retried, and they drop the white space of JSON. They would refuse the error of an imported dead letter.
  */
-final class LegacyQueueClient implements QueueClient {
+final class PlainRoutesClient implements QueueClient {
     /** Shorter than the read timeouts of proxies. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
@@ -54,7 +54,7 @@ final class LegacyQueueClient implements QueueClient {
     /** Why a worker's last request failed; null if it succeeded. */
     private volatile @Nullable CommandFailure workerFailure;
 
-    LegacyQueueClient(ClusterClient cluster, Duration timeout) {
+    PlainRoutesClient(ClusterClient cluster, Duration timeout) {
         this.once = cluster.retryingFor(Duration.ZERO);
         this.retrying = cluster.retryingFor(timeout);
     }
@@ -395,7 +395,7 @@ final class LegacyQueueClient implements QueueClient {
             }
             busy.add(Thread.currentThread());
             jobs.incrementAndGet();
-            try (var keeper = LeaseKeeper.start(LegacyQueueClient.this, queue, next, lease)) {
+            try (var keeper = LeaseKeeper.start(PlainRoutesClient.this, queue, next, lease)) {
                 settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), job.run(next.get(0)));
             } finally {
                 jobs.decrementAndGet();
