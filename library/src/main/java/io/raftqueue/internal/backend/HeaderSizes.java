@@ -2,8 +2,8 @@ package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.EncodedMessages;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Subscribe;
@@ -95,7 +95,7 @@ public final class HeaderSizes {
 
     /** Tells a member's instance the format level of its state. */
     public void setLevel(int level) {
-        estimatesPayloads = level < CommandCodec.LEVEL_9;
+        estimatesPayloads = !Feature.RECORDED_SIZES.isIn(level);
     }
 
     /** Returns the approximate heap use of a decoded message's headers. */

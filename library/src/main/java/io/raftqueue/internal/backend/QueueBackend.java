@@ -2,6 +2,7 @@ package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -107,9 +108,19 @@ public interface QueueBackend extends AutoCloseable {
         return formatLevel();
     }
 
+    /** Whether every member is known to support the feature. Never blocks. */
+    default boolean supports(Feature feature) {
+        return feature.isIn(formatLevel());
+    }
+
+    /** Like {@link #supports}, by the {@link #assumedFormatLevel}. */
+    default boolean assumesSupport(Feature feature) {
+        return feature.isIn(assumedFormatLevel());
+    }
+
     /** Whether a take or lease may have the parts that {@link Command#withoutOptionalParts} removes. Never blocks. */
     default boolean acceptsOptionalParts() {
-        return formatLevel() >= CommandCodec.LEVEL_7;
+        return supports(Feature.OPTIONAL_PARTS);
     }
 
     /** Completes when everything acknowledged anywhere before this call has been applied here (read index). */

@@ -55,6 +55,9 @@ public final class CommandCodec {
     /** The format level of the sixth release. */
     public static final int LEVEL_9 = 9;
 
+    /** The level that every release supports, and so the one to assume for an unknown member. */
+    public static final int MIN_LEVEL = LEVEL_1;
+
     /** The newest level that this release supports: that of its newest command, setting or rule. */
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class FormatLevels {
     private final UUID self;
     private final Map<UUID, Integer> lastKnown = new HashMap<>();
-    private volatile int appliedLevel = CommandCodec.LEVEL_1;
-    private volatile int common = CommandCodec.LEVEL_1;
+    private volatile int appliedLevel = CommandCodec.MIN_LEVEL;
+    private volatile int common = CommandCodec.MIN_LEVEL;
     private int ceiling = CommandCodec.LEVEL;
     private volatile int expected = CommandCodec.LEVEL;
     private volatile boolean replayed;
@@ -53,7 +53,7 @@ public final class FormatLevels {
                     lastKnown.put(m.incarnation(), now);
                     ceiling = Math.min(ceiling, now);
                 }
-                smallest = Math.min(smallest, lastKnown.getOrDefault(m.incarnation(), CommandCodec.LEVEL_1));
+                smallest = Math.min(smallest, lastKnown.getOrDefault(m.incarnation(), CommandCodec.MIN_LEVEL));
             }
         }
         lastKnown.keySet().removeIf(member -> configuration.member(member) == null);

@@ -56,7 +56,7 @@ final class KeepAlive extends FilterInputStream {
 
     /** Returns the format level that the sender of this keepalive can read. */
     static int level(byte keepAlive) {
-        return Math.max(CommandCodec.LEVEL_1, keepAlive & (JGROUPS_BIT - 1));
+        return Math.max(CommandCodec.MIN_LEVEL, keepAlive & (JGROUPS_BIT - 1));
     }
 
     /** Throws if this first keepalive of a connection is from a node of the other transport. */

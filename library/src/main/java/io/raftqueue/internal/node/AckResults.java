@@ -8,9 +8,9 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.SettleCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -85,7 +85,7 @@ final class AckResults {
     /** Marks an ack as one of messages that were not processed. Returns any other command as it is. */
     Command unprocessed(Command command) {
         boolean acks = command instanceof DeliveryCommand.Ack || command instanceof SendingCommand.AckAndSend;
-        return acks && node.backend.assumedFormatLevel() >= CommandCodec.LEVEL_9
+        return acks && node.backend.assumesSupport(Feature.OUTCOMES)
                 ? AckWithResults.ofUnprocessed((SettleCommand) command)
                 : command;
     }
@@ -110,9 +110,7 @@ final class AckResults {
                             + " discards the results of its messages: set its keepOutcomes to a duration, such as 1h",
                     node.clock.nanoTime());
         }
-        return node.backend.assumedFormatLevel() < CommandCodec.LEVEL_9
-                ? ack
-                : new AckWithResults(ack, positions, results);
+        return !node.backend.assumesSupport(Feature.OUTCOMES) ? ack : new AckWithResults(ack, positions, results);
     }
 
     /**

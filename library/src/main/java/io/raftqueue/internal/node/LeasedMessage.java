@@ -6,8 +6,8 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
@@ -222,7 +222,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public boolean canBeDeferred() {
-        return leases.node.backend.formatLevel() >= CommandCodec.LEVEL_9;
+        return leases.node.backend.supports(Feature.DELAYED_RELEASES);
     }
 
     @Override

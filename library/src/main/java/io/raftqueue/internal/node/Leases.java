@@ -15,9 +15,9 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -203,7 +203,7 @@ final class Leases<T> implements WorkSource<T> {
         List<LeasedMessage<T>> late = stale.isEmpty()
                 ? List.of()
                 : downcast(stale).stream().filter(item -> item.succeededLate).toList();
-        if (late.isEmpty() || node.backend.formatLevel() < CommandCodec.LEVEL_8) {
+        if (late.isEmpty() || !node.backend.supports(Feature.LATE_SETTLEMENTS)) {
             return CompletableFuture.completedFuture(stale);
         }
         CompletableFuture<Result> acked = node.results.submit(

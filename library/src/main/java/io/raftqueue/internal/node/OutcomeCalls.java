@@ -4,6 +4,7 @@ import io.raftqueue.MessageOutcome;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.OutcomeSource.Report;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.async.Calls;
@@ -50,7 +51,8 @@ final class OutcomeCalls {
     }
 
     private MessageOutcome describe(ReplicatedQueue<?> queue, Report report) {
-        return ReportedOutcome.of(queue.name(), report, node.backend.formatLevel(), queue.payloads.resultCodecs());
+        return ReportedOutcome.of(
+                queue.name(), report, node.backend.supports(Feature.OUTCOMES), queue.payloads.resultCodecs());
     }
 
     @SuppressWarnings("CollectionUndefinedEquality") // calls are compared by identity

@@ -26,7 +26,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
@@ -253,7 +253,7 @@ public abstract class ReplicatedNode
 
     @Override
     public boolean canRedrive() {
-        return backend.formatLevel() >= CommandCodec.LEVEL_8;
+        return backend.supports(Feature.REDRIVES);
     }
 
     @Override
@@ -640,7 +640,7 @@ public abstract class ReplicatedNode
      * release, this node validates before submitting, which can race with other commands.
      */
     boolean stateMachineValidates() {
-        return backend.formatLevel() >= CommandCodec.LEVEL_6;
+        return backend.supports(Feature.REPLICATED_VALIDATION);
     }
 
     protected final <V extends @Nullable Object> CompletableFuture<V> onCallbackThread(CompletableFuture<V> inner) {

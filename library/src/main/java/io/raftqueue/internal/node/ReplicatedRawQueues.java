@@ -2,12 +2,12 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.ConfigureOptions.Precondition;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.DeliveryCommand.SettleAnyDelivery;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -59,13 +59,8 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     @Override
-    public boolean isSupported() {
-        return node.backend.formatLevel() >= CommandCodec.LEVEL_7;
-    }
-
-    @Override
-    public int formatLevel() {
-        return node.backend.formatLevel();
+    public boolean supports(Feature feature) {
+        return node.backend.supports(feature);
     }
 
     @Override
@@ -250,7 +245,7 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     private boolean acceptsAny(Accept accept) {
-        return accept == Accept.ANY && formatLevel() >= CommandCodec.LEVEL_8;
+        return accept == Accept.ANY && supports(Feature.LATE_SETTLEMENTS);
     }
 
     @Override

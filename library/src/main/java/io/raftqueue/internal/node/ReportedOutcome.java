@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.OutcomeSource;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
@@ -43,11 +42,11 @@ record ReportedOutcome(
             .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS, DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     /**
-     * @param formatLevel that of the cluster
+     * @param supported whether all members can keep outcomes
      * @throws IllegalArgumentException if the queue cannot tell
      */
     static MessageOutcome of(
-            String queue, OutcomeSource.Report report, int formatLevel, @Nullable ResultCodecs codecs) {
+            String queue, OutcomeSource.Report report, boolean supported, @Nullable ResultCodecs codecs) {
         State state = switch (report.outcome().kind()) {
             case READY -> State.READY;
             case LEASED -> State.LEASED;
@@ -61,9 +60,7 @@ record ReportedOutcome(
             case NOT_KEPT ->
                 throw new IllegalArgumentException(
                         "queue " + queue + " does not keep outcomes: set its keepOutcomes to a duration, such as 1h"
-                                + (formatLevel < CommandCodec.LEVEL_9
-                                        ? ", once every member runs a release that has outcomes (0.5.0)"
-                                        : ""));
+                                + (!supported ? ", once every member runs a release that has outcomes (0.5.0)" : ""));
             case FORWARDED ->
                 throw new IllegalArgumentException(
                         "queue " + queue

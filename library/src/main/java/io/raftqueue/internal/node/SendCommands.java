@@ -4,8 +4,8 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.EncodedMessages;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.Scheduling.OnName;
@@ -104,7 +104,7 @@ final class SendCommands<T> {
             var headers = new LinkedHashMap<>(body.headers());
             headers.remove(ReservedHeaders.TTL_FROM_QUEUE);
             body = body.withHeaders(headers);
-            ttlFromQueue = node.backend.formatLevel() >= CommandCodec.LEVEL_8;
+            ttlFromQueue = node.backend.supports(Feature.TTL_FROM_QUEUE);
         }
         Duration wait = options.at() == null ? options.delay() : until(options.at());
         long delay = wait == null ? -1 : SettingValues.millis(wait);

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.command.Result;
@@ -104,10 +104,10 @@ final class SettingsChange {
                 updated.get(Setting.MAX_MESSAGES),
                 Setting.MAX_BYTES,
                 updated.get(Setting.MAX_BYTES));
-        if (formatLevel == CommandCodec.LEVEL_1 && limits.keySet().containsAll(changed.keySet())) {
+        if (!Feature.SINGLE_SETTINGS.isIn(formatLevel) && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member needs both limits together
         }
-        ConfigureOptions options = formatLevel < CommandCodec.LEVEL_7 && deadLetterQueue == null
+        ConfigureOptions options = !Feature.CONFIGURE_OPTIONS.isIn(formatLevel) && deadLetterQueue == null
                 ? null
                 : new ConfigureOptions(
                         ConfigureOptions.Precondition.NONE,

@@ -6,6 +6,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredOutcome;
@@ -370,7 +371,7 @@ public sealed interface ClientRequest {
 
         @Override
         public void write(WireWriter out, int version) {
-            if (lease.level() >= CommandCodec.LEVEL_8) {
+            if (Feature.LEASE_OPTIONS.isIn(lease.level())) {
                 out.putByte(11).putVarint(millis);
                 out.putBytes(CommandCodec.encode(
                         new CommandBatch(lease.level(), new UUID(0, session), 0, request, List.of(lease))));
@@ -408,7 +409,7 @@ public sealed interface ClientRequest {
                     || batch.serial() < 2
                     || batch.commands().size() != 1
                     || !(batch.commands().get(0) instanceof Lease lease)
-                    || lease.level() < CommandCodec.LEVEL_8) {
+                    || !Feature.LEASE_OPTIONS.isIn(lease.level())) {
                 throw in.malformed("a wait needs a session, a request number and one lease");
             }
             return new AwaitLease(session, batch.serial(), lease, millis);

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
@@ -105,7 +105,7 @@ final class ClusterWallClock {
 
     /** Whether all current and future members support the cluster wall clock. */
     boolean isSupportedByAll() {
-        return core.membership.formatLevel() >= CommandCodec.LEVEL_6 || (latest != null && latest.shared());
+        return Feature.CLUSTER_WALL_CLOCK.isIn(core.membership.formatLevel()) || (latest != null && latest.shared());
     }
 
     /** Returns the latest time that a majority of these members has reached, or -1 if it is unknown. */

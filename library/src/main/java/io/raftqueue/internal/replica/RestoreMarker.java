@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage;
 import java.util.UUID;
@@ -71,7 +71,7 @@ final class RestoreMarker {
 
     /** Returns this machine's wall clock time, or 0 until every member is known to read an entry that carries it. */
     long timeToRecord() {
-        return core.membership.formatLevel() >= CommandCodec.LEVEL_7
+        return Feature.RESTORE_TIME.isIn(core.membership.formatLevel())
                 ? core.stalls.latest().wallMillis()
                 : 0;
     }

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.settings;
 
 import io.raftqueue.RateLimit;
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.text.Name;
@@ -241,7 +241,7 @@ public record QueueSetting(
      * clients fail on unknown fields.
      */
     public boolean optional() {
-        return stored.stream().allMatch(number -> number.level() >= CommandCodec.LEVEL_7);
+        return stored.stream().allMatch(number -> Feature.CONFIGURE_OPTIONS.isIn(number.level()));
     }
 
     /** Whether a value can exceed 32 bits. */

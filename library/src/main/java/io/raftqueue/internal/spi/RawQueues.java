@@ -1,5 +1,6 @@
 package io.raftqueue.internal.spi;
 
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -21,11 +22,8 @@ import org.jspecify.annotations.Nullable;
  * public API, with IllegalArgumentException for invalid input, and with {@link RefusedRequest} for a missing queue.
  */
 public interface RawQueues {
-    /** Whether all members support the commands behind these methods. */
-    boolean isSupported();
-
-    /** Returns the format level that all members support. */
-    int formatLevel();
+    /** Whether all members support the feature. The commands behind these methods need {@link Feature#SQS}. */
+    boolean supports(Feature feature);
 
     /** Returns this node's limit on a payload, which applies in addition to that of a queue. */
     int maxMessageBytes();

@@ -7,6 +7,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
@@ -226,7 +227,9 @@ public final class SendJson {
      */
     static RequestTrace trace(Call call, RaftNode node, int messages, boolean compared) {
         RawQueues raw = compared ? NodeInternals.of(node).rawQueues() : null;
-        return raw == null || raw.isSupported() ? RequestTrace.of(call::headers, messages) : RequestTrace.NONE;
+        return raw == null || raw.supports(Feature.SEND_STATUS)
+                ? RequestTrace.of(call::headers, messages)
+                : RequestTrace.NONE;
     }
 
     /** Checks that the client may send to every queue, and returns the callback that adds the messages. */

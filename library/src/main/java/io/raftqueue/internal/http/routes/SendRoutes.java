@@ -11,6 +11,7 @@ import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
@@ -59,7 +60,7 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
     /** False during a rolling upgrade, when keyed sends must still work but cannot tell a duplicate. */
     private boolean reportsDuplicates() {
         RawQueues raw = NodeInternals.of(node).rawQueues();
-        return raw != null && raw.isSupported();
+        return raw != null && raw.supports(Feature.SEND_STATUS);
     }
 
     private CompletableFuture<Response> send(Call call) {

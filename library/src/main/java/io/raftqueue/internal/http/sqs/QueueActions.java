@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -38,7 +39,10 @@ final class QueueActions {
             request.describe(name, attributes);
             request.authorize(Operation.SEND, name, null); // through other interfaces, a send creates its queue
             checkTarget(request, name, change);
-            return asAttributeErrors(request.queues().create(name, change.toCreation(tags, request.hasLevel8())))
+            return asAttributeErrors(request.queues()
+                            .create(
+                                    name,
+                                    change.toCreation(tags, request.queues().supports(Feature.LEASE_OPTIONS))))
                     .thenAccept(created -> {
                         if (!created) {
                             compare(change, request.known(name));

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
@@ -60,9 +60,9 @@ final class SendActions {
                 && !trace.isEmpty()
                 && trace.length() <= MAX_TRACE_LENGTH
                 && Text.isXml(trace)
-                && request.hasLevel8();
+                && request.queues().supports(Feature.AMAZON_REQUEST_TRACE);
         // An older member would show the W3C trace as attributes.
-        boolean hidesTrace = request.queues().formatLevel() >= CommandCodec.LEVEL_9;
+        boolean hidesTrace = request.queues().supports(Feature.HIDDEN_REQUEST_TRACE);
         return new MessageEncoder(
                 queue,
                 request.queues().maxMessageBytes(),

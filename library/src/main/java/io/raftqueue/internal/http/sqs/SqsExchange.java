@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -108,7 +109,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
                 throw Action.invalid(name);
             }
             Struct parameters = target != null ? JsonReader.read(content, action) : QueryReader.read(content, action);
-            if (!queues.isSupported()) {
+            if (!queues.supports(Feature.SQS)) {
                 throw SqsError.SERVICE_UNAVAILABLE.exception(
                         "SQS is available once the cluster has a leader and all its nodes run release 0.3.0 or later");
             }

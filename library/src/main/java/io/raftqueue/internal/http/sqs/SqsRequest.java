@@ -2,7 +2,6 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -70,11 +69,6 @@ record SqsRequest(
             throw accessControl.audited(rejection, call);
         }
         call.permission(Permission.onQueue(operation.role(), queue).withPayload());
-    }
-
-    /** Whether all members have what level 8 adds, so that none would misread what this request stores. */
-    boolean hasLevel8() {
-        return queues.formatLevel() >= CommandCodec.LEVEL_8;
     }
 
     /** Returns the queue as this node knows it now. It may have been recreated since the request found it. */

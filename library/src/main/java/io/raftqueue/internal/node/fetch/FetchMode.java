@@ -2,8 +2,8 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.text.TimeText;
@@ -90,7 +90,7 @@ public record FetchMode(
     DeliveryCommand.Lease leaseCommand(String queue, int max, int runLength, long maxBytes, QueueBackend backend) {
         long secret = backend.secret() == 0 ? newSecret() : 0;
         int level = dependsOnFormatLevel() ? backend.assumedFormatLevel() : backend.formatLevel();
-        if (level < CommandCodec.LEVEL_7 && !backend.acceptsOptionalParts()) {
+        if (!Feature.OPTIONAL_PARTS.isIn(level) && !backend.acceptsOptionalParts()) {
             return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret);
         }
         long epochMillis = recordsTime ? backend.clock().currentTimeMillis() : 0;

@@ -10,8 +10,8 @@ import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeKind;
@@ -104,7 +104,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
      * Servers accept client commands only when all members support level 6, although a server that has just started may
      * report less.
      */
-    private volatile int level = CommandCodec.LEVEL_6;
+    private volatile int level = Feature.JAVA_CLIENTS.level();
 
     private volatile boolean levelKnown;
 
@@ -259,9 +259,9 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     private void updateServerState(ServerReply reply) {
         ProtocolResponse response = reply.response();
-        level = Math.max(CommandCodec.LEVEL_6, response.level());
+        level = Math.max(Feature.JAVA_CLIENTS.level(), response.level());
         levelKnown = true;
-        oldServer = level < CommandCodec.LEVEL_7 && response.server().cluster() == null;
+        oldServer = !Feature.OPTIONAL_PARTS.isIn(level) && response.server().cluster() == null;
         if (response.secret() != 0) {
             secret = response.secret();
         }
@@ -284,7 +284,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
         // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
-        int readable = oldServer ? CommandCodec.LEVEL_6 : Math.max(CommandCodec.LEVEL_8, level);
+        int readable = oldServer ? Feature.JAVA_CLIENTS.level() : Math.max(Feature.LEASE_OPTIONS.level(), level);
         if (levelKnown && command.withoutOptionalParts().level() > readable) {
             refresh(command.queue()); // finds out whether it has been upgraded
             return CompletableFuture.failedFuture(RequestSender.needsUpgrade(command, describeState()));
@@ -478,20 +478,20 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     @Override
     public CompletableFuture<List<TenantStats>> tenants(String queue, int limit, long deadlineNanos) {
         var request = new ClientRequest.GetTenants(queue, limit);
-        return listAtLevel9(queue, request, found -> ((Result.Tenants) found).tenants(), deadlineNanos);
+        return list(Feature.TENANTS, queue, request, found -> ((Result.Tenants) found).tenants(), deadlineNanos);
     }
 
     @Override
     public CompletableFuture<List<SubscriberReport>> subscribers(String queue, long deadlineNanos) {
         var request = new ClientRequest.GetSubscribers(queue);
-        return listAtLevel9(queue, request, found -> ((Result.Subscribers) found).subscribers(), deadlineNanos);
+        return list(Feature.TOPICS, queue, request, found -> ((Result.Subscribers) found).subscribers(), deadlineNanos);
     }
 
     /** The barrier reveals the format level. An older server has nothing to list, and could not decode the request. */
-    private <T> CompletableFuture<List<T>> listAtLevel9(
-            String queue, ClientRequest request, Function<Result, List<T>> items, long deadlineNanos) {
+    private <T> CompletableFuture<List<T>> list(
+            Feature feature, String queue, ClientRequest request, Function<Result, List<T>> items, long deadlineNanos) {
         return readBarrier(queue, deadlineNanos).thenCompose(upToDate -> {
-            if (level < CommandCodec.LEVEL_9) {
+            if (!supports(feature)) {
                 return CompletableFuture.completedFuture(List.of());
             }
             return sendReadOnly(request, deadlineNanos - clock.nanoTime())
@@ -503,9 +503,9 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     /** An older server could not decode the request, and none of its queues keeps outcomes. The barrier reveals the level. */
     @Override
     public CompletableFuture<Report> findOutcome(OutcomeLookup lookup, long deadlineNanos) {
-        if (level < CommandCodec.LEVEL_9) {
+        if (!supports(Feature.OUTCOMES)) {
             return readBarrier(deadlineNanos)
-                    .thenCompose(upToDate -> level < CommandCodec.LEVEL_9
+                    .thenCompose(upToDate -> !supports(Feature.OUTCOMES)
                             ? CompletableFuture.completedFuture(
                                     new Report(new StoredOutcome(lookup.id(), OutcomeKind.NOT_KEPT), null))
                             : findOutcome(lookup, deadlineNanos));

@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.client;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
@@ -100,12 +101,12 @@ final class Server implements AutoCloseable {
 
     /** Whether it cannot decode commands above level 6. An upgraded server shows a higher level also in version 1. */
     boolean lacksLevel7() {
-        return level < CommandCodec.LEVEL_7 && isLegacy();
+        return !Feature.OPTIONAL_PARTS.isIn(level) && isLegacy();
     }
 
     /** Whether its cluster is known to support {@link ClientRequest.Resolve}. */
     boolean canResolve() {
-        return level >= CommandCodec.LEVEL_8;
+        return Feature.RESOLVED_REQUESTS.isIn(level);
     }
 
     /** Returns how long this server has asked the client to wait with {@code Retry-After}; 0 or less if it has not. */

@@ -8,6 +8,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.httpclient.Standby;
@@ -363,12 +364,12 @@ final class Servers implements AutoCloseable {
      */
     boolean cannotDecode(Command command) {
         if (servers.get(current).lacksLevel7()) {
-            return command.withoutOptionalParts().level() > CommandCodec.LEVEL_6;
+            return command.withoutOptionalParts().level() > Feature.JAVA_CLIENTS.level();
         }
         int known = level;
         return known > 0
                 && known < CommandCodec.LEVEL
-                && command.withoutOptionalParts().level() > Math.max(CommandCodec.LEVEL_8, known);
+                && command.withoutOptionalParts().level() > Math.max(Feature.LEASE_OPTIONS.level(), known);
     }
 
     /** Returns why the last request got no response, or an empty string if it got one. */

@@ -5,8 +5,8 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
@@ -162,7 +162,7 @@ final class ClientWrites {
     /** Takes and leases must fit into memory, and keep working during a rolling upgrade. */
     private Command supported(Command command) {
         Command limited = CommandChecks.limited(command, backend.headerSizes());
-        if (limited.level() >= CommandCodec.LEVEL_8 && limited.level() <= backend.assumedFormatLevel()) {
+        if (Feature.LEASE_OPTIONS.isIn(limited.level()) && limited.level() <= backend.assumedFormatLevel()) {
             return limited;
         } else if (!backend.acceptsOptionalParts()) {
             return limited.withoutOptionalParts();

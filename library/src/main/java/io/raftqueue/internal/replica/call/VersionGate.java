@@ -2,8 +2,8 @@ package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ public final class VersionGate {
     /** Whether the error message for this command mentions leases, as in released versions. */
     static boolean namesLeases(Command command) {
         return command instanceof DeliveryCommand.Lease
-                || (command instanceof Command.Configure && command.level() < CommandCodec.LEVEL_7);
+                || (command instanceof Command.Configure && !Feature.CONFIGURE_OPTIONS.isIn(command.level()));
     }
 
     /** The exception for a command that was not sent because of its level. */

@@ -49,7 +49,7 @@ final class NodeMetrics {
             stats.put(version, Integer.toString(PeerCodec.VERSION));
         }
         stats.put("snapshot_version_max", Integer.toString(CommandCodec.LEVEL));
-        stats.put("snapshot_version_min", Integer.toString(CommandCodec.LEVEL_1));
+        stats.put("snapshot_version_min", Integer.toString(CommandCodec.MIN_LEVEL));
         stats.put("state_hash", "%016x".formatted(hashed.hash()));
         stats.put("state_hash_index", Long.toString(hashed.index()));
         stats.put("state", role.title());

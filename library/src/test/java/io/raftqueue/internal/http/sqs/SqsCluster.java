@@ -7,7 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.HttpAdapterBuilder;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.testing.TestCluster;
 import io.raftqueue.testing.TestClusters;
 import java.net.URI;
@@ -47,8 +49,9 @@ final class SqsCluster implements AutoCloseable {
             servers.add((accessFile == null ? builder : builder.access(accessFile)).start());
         }
         for (int number = 1; number <= size; number++) {
-            await().until(Objects.requireNonNull(
-                    NodeInternals.of(nodes.node(number)).rawQueues())::isSupported);
+            RawQueues queues =
+                    Objects.requireNonNull(NodeInternals.of(nodes.node(number)).rawQueues());
+            await().until(() -> queues.supports(Feature.SQS));
         }
     }
 

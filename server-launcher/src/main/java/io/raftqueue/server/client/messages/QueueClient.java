@@ -4,7 +4,7 @@ import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;
@@ -53,8 +53,8 @@ public interface QueueClient extends AutoCloseable {
      */
     static QueueClient open(ClusterClient cluster, Duration timeout, String roles) throws InterruptedException {
         int level = ProtocolProbe.level(cluster, roles);
-        return level >= CommandCodec.LEVEL_6 // it is lower while any member runs 0.1.0
-                ? new LibraryQueueClient(cluster.openClient(timeout), level >= CommandCodec.LEVEL_7)
+        return Feature.JAVA_CLIENTS.isIn(level) // it is lower while any member runs 0.1.0
+                ? new LibraryQueueClient(cluster.openClient(timeout), Feature.SEND_STATUS.isIn(level))
                 : new PlainRoutesClient(cluster, timeout);
     }
 
