@@ -8,6 +8,7 @@ import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
@@ -219,7 +220,9 @@ public final class RaftNodeBuilder {
     /** Sets the maximum payload size in bytes: at most 16 MiB, 1 MiB by default. Use the same value on every node. */
     public RaftNodeBuilder maxMessageBytes(int bytes) {
         this.maxMessageBytes = SetterChecks.once(
-                "maxMessageBytes", this.maxMessageBytes, SetterChecks.between("maxMessageBytes", 1, bytes, 16 << 20));
+                "maxMessageBytes",
+                this.maxMessageBytes,
+                SetterChecks.between("maxMessageBytes", 1, bytes, SizeLimit.MAX_PAYLOAD_BYTES));
         return this;
     }
 
@@ -444,7 +447,7 @@ public final class RaftNodeBuilder {
                 httpAddress == null ? "" : httpAddress,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,
-                maxBatchBytes == null ? 16 << 20 : maxBatchBytes,
+                maxBatchBytes == null ? SizeLimit.MAX_BATCH_BYTES : maxBatchBytes,
                 diskWatermarkBytes == null ? -1 : diskWatermarkBytes,
                 fsync == null || fsync,
                 deleteOnClose,

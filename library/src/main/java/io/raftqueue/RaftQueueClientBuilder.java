@@ -3,6 +3,7 @@ package io.raftqueue;
 import io.raftqueue.internal.httpclient.FixedToken;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.ConnectedClient;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.TokenFile;
@@ -18,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * {@link IllegalStateException} if it is called twice. Not thread-safe.
  */
 public final class RaftQueueClientBuilder {
-    private static final int MAX_BATCH_BYTES = 16 << 20;
-
     private @Nullable ServerAddresses servers;
     private @Nullable Tls tls;
     private @Nullable Supplier<@Nullable String> token;
@@ -87,7 +86,7 @@ public final class RaftQueueClientBuilder {
         this.maxMessageBytes = SetterChecks.once(
                 "maxMessageBytes",
                 this.maxMessageBytes,
-                SetterChecks.between("maxMessageBytes", 1, bytes, MAX_BATCH_BYTES));
+                SetterChecks.between("maxMessageBytes", 1, bytes, SizeLimit.MAX_BATCH_BYTES));
         return this;
     }
 
@@ -117,7 +116,7 @@ public final class RaftQueueClientBuilder {
                 tokenSupplier,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,
-                MAX_BATCH_BYTES,
+                SizeLimit.MAX_BATCH_BYTES,
                 Clock.SYSTEM);
         if (tracing != null) {
             client.tracing(tracing);

@@ -356,6 +356,7 @@ class ArchitectureTest {
                         REPLICA + ".runtime..",
                         INTERNAL + "heap..",
                         INTERNAL + "member..",
+                        INTERNAL + "spi..",
                         INTERNAL + "text..",
                         INTERNAL + "node.."),
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),

@@ -11,6 +11,7 @@ import io.raftqueue.internal.platform.LoopbackPorts;
 import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.SkippingClock;
 import java.io.IOException;
@@ -150,7 +151,7 @@ public final class TestCluster implements AutoCloseable {
                 "",
                 Duration.ofSeconds(10),
                 1 << 20,
-                16 << 20,
+                SizeLimit.MAX_BATCH_BYTES,
                 0,
                 false,
                 false,

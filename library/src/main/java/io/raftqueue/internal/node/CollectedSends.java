@@ -5,6 +5,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.spi.SizeLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -12,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the messages that are sent with an ack, or to several queues in one step. */
 final class CollectedSends implements Sends {
-    /** The limit for all payloads together. */
-    private static final long MAX_BYTES = 16 << 20;
-
     private final ReplicatedNode node;
     private final boolean withAck;
 
@@ -39,8 +37,9 @@ final class CollectedSends implements Sends {
     /** Returns why these messages are too large for one step, or null. */
     static @Nullable String excess(List<SendingCommand.TargetedSend> sends) {
         long bytes = sends.stream().mapToLong(item -> item.message().size()).sum();
-        return bytes > MAX_BYTES
-                ? "nothing was sent: the sends have " + bytes + " bytes in all, more than the limit of " + MAX_BYTES
+        return bytes > SizeLimit.MAX_BATCH_BYTES
+                ? "nothing was sent: the sends have " + bytes + " bytes in all, more than the limit of "
+                        + SizeLimit.MAX_BATCH_BYTES
                 : null;
     }
 

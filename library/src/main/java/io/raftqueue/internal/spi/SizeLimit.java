@@ -10,6 +10,12 @@ public enum SizeLimit {
     /** {@link MessageBody#MAX_METADATA_LENGTH}. */
     METADATA;
 
+    /** The highest {@code maxMessageBytes} that a node can have, and so the size of the largest payload or result. */
+    public static final int MAX_PAYLOAD_BYTES = 16 << 20;
+
+    /** The limit on the payloads of one batch, which has room for the largest message. */
+    public static final int MAX_BATCH_BYTES = MAX_PAYLOAD_BYTES;
+
     /** Returns the first limit that the message exceeds, or null. */
     public static @Nullable SizeLimit exceededBy(MessageBody message, int maxMessageBytes) {
         if (message.size() > maxMessageBytes) {

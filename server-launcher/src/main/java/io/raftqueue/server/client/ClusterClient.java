@@ -8,6 +8,7 @@ import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
@@ -33,9 +34,6 @@ public final class ClusterClient {
 
     /** How long a server may take to begin a response that should be immediate, before the others are tried. */
     public static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(2);
-
-    /** The largest message that a node can be configured to accept. Each node enforces its own limit. */
-    private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
     /** The read timeout for a response body. */
     private static final int READ_TIMEOUT_MILLIS = 30_000;
@@ -89,7 +87,7 @@ public final class ClusterClient {
         RaftQueueClientBuilder builder = RaftQueueClient.builder()
                 .to(ordered.stream().map(ServerAddress::url).toArray(String[]::new))
                 .timeout(timeout)
-                .maxMessageBytes(MAX_MESSAGE_BYTES);
+                .maxMessageBytes(SizeLimit.MAX_PAYLOAD_BYTES);
         login.applyTo(builder);
         return builder.open();
     }

@@ -26,6 +26,7 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
 import java.io.IOException;
@@ -42,7 +43,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes for leases, receipts and dead letters. */
 record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
-    private static final int ACK_BYTES = 16 << 20;
     private static final int MAX_RECEIPTS = 1_000;
 
     /**
@@ -57,7 +57,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 "POST",
                 "/queues/{}/deliveries/{}/ack",
                 Permission.onQueueInPath(Operation.RECEIVE),
-                Math.max(ACK_BYTES, routes.bodyLimit()),
+                Math.max(SizeLimit.MAX_BATCH_BYTES, routes.bodyLimit()),
                 this::ack);
         addSettleRoute(routes, "nack", DeliveryRoutes::nack, "delay", "error");
         addSettleRoute(routes, "release", call -> Settlement.release());

@@ -22,6 +22,7 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -39,11 +40,10 @@ import java.util.stream.Collectors;
  * body, so a header says what a send did.
  */
 record SendRoutes(RaftNode node, QueueRoutes queues) {
-    private static final int BATCH_BYTES = 16 << 20;
     private static final String STATUS_HEADER = "Send-Status";
 
     void addTo(RestRoutes routes) {
-        int batchLimit = Math.max(BATCH_BYTES, routes.bodyLimit());
+        int batchLimit = Math.max(SizeLimit.MAX_BATCH_BYTES, routes.bodyLimit());
         routes.numbered("POST", "/queues/{}/messages", Permission.onQueueInPath(Operation.SEND), this::send);
         routes.numbered(
                 "POST",

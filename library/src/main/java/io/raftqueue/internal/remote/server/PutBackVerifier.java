@@ -9,14 +9,12 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.TakeLedger;
+import io.raftqueue.internal.spi.SizeLimit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Keeps a client that may not send to a queue from adding or altering its messages by a put-back. */
 record PutBackVerifier(QueueBackend backend, ClusterMember member) {
-    /** The highest value of {@code maxMessageBytes}: no larger message was ever stored. */
-    private static final int MAX_MESSAGE_BYTES = 16 << 20;
-
     /** Starts recording takes. Until then, every put-back is accepted. */
     void enable() {
         TakeLedger ledger = member.takeLedger();
@@ -45,10 +43,10 @@ record PutBackVerifier(QueueBackend backend, ClusterMember member) {
             return;
         }
         for (int i = 0; i < command.bodies(); i++) {
-            if (command.body(i).size() > MAX_MESSAGE_BYTES) {
+            if (command.body(i).size() > SizeLimit.MAX_PAYLOAD_BYTES) {
                 throw new MessageTooLargeException(
                         "not applied: a message of " + command.body(i).size() + " bytes was not taken from queue "
-                                + command.queue() + ", because none can have more than " + MAX_MESSAGE_BYTES);
+                                + command.queue() + ", because none can have more than " + SizeLimit.MAX_PAYLOAD_BYTES);
             }
         }
         long id = findForged(command, permissions);

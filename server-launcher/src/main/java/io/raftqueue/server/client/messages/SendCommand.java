@@ -9,6 +9,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.json.Timestamps;
 import io.raftqueue.internal.http.routes.SendJson;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.internal.text.TimeLimits;
@@ -54,9 +55,6 @@ import picocli.CommandLine.Spec;
             "With --wait: 0 if the message is done; " + OutcomeLookups.EXIT_CODES
         })
 public final class SendCommand implements Callable<Integer> {
-    /** The largest {@code maxMessageBytes} that a node can have. */
-    private static final int MAX_MESSAGE_BYTES = 16 << 20;
-
     @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name. The first send creates the queue.")
     private String queue = "";
 
@@ -243,8 +241,8 @@ public final class SendCommand implements Callable<Integer> {
     }
 
     private byte[] readWhole() throws IOException {
-        byte[] body = System.in.readNBytes(MAX_MESSAGE_BYTES + 1);
-        if (body.length > MAX_MESSAGE_BYTES) {
+        byte[] body = System.in.readNBytes(SizeLimit.MAX_PAYLOAD_BYTES + 1);
+        if (body.length > SizeLimit.MAX_PAYLOAD_BYTES) {
             throw CommandFailure.runtime("the input is longer than 16 MiB, the limit for a message; nothing was sent");
         }
         var marked = TextInput.charsetOfBom(body);
@@ -369,7 +367,7 @@ public final class SendCommand implements Callable<Integer> {
                     && (batch.isEmpty() || lines.hasMore())) {
                 byte[] line = null;
                 try {
-                    line = lines.readLine(MAX_MESSAGE_BYTES);
+                    line = lines.readLine(SizeLimit.MAX_PAYLOAD_BYTES);
                 } catch (TextInput.UnreadableException e) { // the lines before it are still sent
                     unreadable = e.getMessage();
                 }

@@ -3,6 +3,7 @@ package io.raftqueue.server.client.work;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.server.client.messages.Leased;
 import io.raftqueue.server.client.messages.QueueClient;
@@ -25,9 +26,6 @@ final class MessageProcess {
     private static final int REJECTED = 100;
 
     private static final long DRAIN_MILLIS = 500;
-
-    /** The largest {@code maxMessageBytes} that a node can have. */
-    private static final int MAX_RESULT_BYTES = 16 << 20;
 
     private final EncodedMessage message;
     private final Process process;
@@ -155,7 +153,7 @@ final class MessageProcess {
             return Settlement.nack(
                     "the command succeeded, but its stdout did not end: redirect that of its background processes");
         }
-        return bytes.length > MAX_RESULT_BYTES
+        return bytes.length > SizeLimit.MAX_PAYLOAD_BYTES
                 ? QueueClient.Verdict.resultTooLarge("it has more than 16 MiB; print a reference instead")
                 : Settlement.ack();
     }
@@ -172,7 +170,7 @@ final class MessageProcess {
     /** Reads beyond the limit too, so that the process can finish. */
     private void captureStdout() {
         try (InputStream stdout = process.getInputStream()) {
-            byte[] bytes = stdout.readNBytes(MAX_RESULT_BYTES + 1);
+            byte[] bytes = stdout.readNBytes(SizeLimit.MAX_PAYLOAD_BYTES + 1);
             stdout.transferTo(OutputStream.nullOutputStream());
             output = bytes;
         } catch (IOException e) {
