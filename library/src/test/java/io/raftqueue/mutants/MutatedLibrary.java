@@ -8,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
+import java.lang.reflect.Method;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -26,6 +27,7 @@ import javax.tools.JavaFileManager;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
@@ -37,19 +39,20 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
  * Loads a second copy of the library and its tests, with mutations applied to the source. Each mutated text must occur
  * exactly once, so that a refactoring cannot silently disable a mutant.
  */
-final class MutatedLibrary extends URLClassLoader {
+public final class MutatedLibrary extends URLClassLoader {
     private static final Path SOURCES = Path.of("src/main/java/io/raftqueue/internal");
+    private static final Path TEST_SOURCES = Path.of("src/test/java/io/raftqueue/internal");
 
     private final Map<String, byte[]> changed = new HashMap<>();
 
     /** Replaces the text {@code from} in a source file with {@code to}. */
-    record Change(String file, String from, String to) {}
+    public record Change(String file, String from, String to) {}
 
     private MutatedLibrary(List<URL> classDirectories) {
         super(classDirectories.toArray(URL[]::new), MutatedLibrary.class.getClassLoader());
     }
 
-    static MutatedLibrary with(List<Change> changes) throws IOException {
+    public static MutatedLibrary with(List<Change> changes) throws IOException {
         String classPath = System.getProperty("java.class.path");
         List<URL> classDirectories = new ArrayList<>();
         for (String part : classPath.split(File.pathSeparator, -1)) {
@@ -58,20 +61,43 @@ final class MutatedLibrary extends URLClassLoader {
             }
         }
         var library = new MutatedLibrary(classDirectories);
-        Map<String, String> texts = new HashMap<>();
-        for (Change change : changes) {
-            String text = texts.containsKey(change.file)
-                    ? texts.get(change.file)
-                    : Files.readString(SOURCES.resolve(change.file + ".java"));
-            assertThat(text.split(Pattern.quote(change.from), -1))
-                    .as("\"%s\" occurs exactly once in %s", change.from, change.file)
-                    .hasSize(2);
-            texts.put(change.file, text.replace(change.from, change.to));
-        }
+        Map<String, String> texts = mutatedSources(changes);
         if (!texts.isEmpty()) {
             library.compile(texts, classPath);
         }
         return library;
+    }
+
+    /** Returns the new text of each changed file. */
+    static Map<String, String> mutatedSources(List<Change> changes) throws IOException {
+        Map<String, String> texts = new HashMap<>();
+        for (Change change : changes) {
+            String text = texts.containsKey(change.file) ? texts.get(change.file) : read(change.file + ".java");
+            assertThat(text.split(Pattern.quote(change.from), -1).length - 1)
+                    .as("\"%s\" occurs exactly once in %s", change.from, change.file)
+                    .isOne();
+            texts.put(change.file, text.replace(change.from, change.to));
+        }
+        return texts;
+    }
+
+    private static String read(String file) throws IOException {
+        Path main = SOURCES.resolve(file);
+        return Files.readString(Files.exists(main) ? main : TEST_SOURCES.resolve(file));
+    }
+
+    /** Calls a static method of this library's copy of a class. The result's type must not be one of the project. */
+    public @Nullable Object call(Class<?> type, String method, String argument) throws ReflectiveOperationException {
+        Method copy = loadClass(type.getName()).getDeclaredMethod(method, String.class);
+        copy.setAccessible(true);
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(this);
+        try {
+            return copy.invoke(null, argument);
+        } finally {
+            thread.setContextClassLoader(before);
+        }
     }
 
     private void compile(Map<String, String> texts, String classPath) throws IOException {

@@ -205,7 +205,7 @@ class SourceMutantsTest {
                 change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {"));
 
         private final String test;
-        private final List<Change> changes;
+        final List<Change> changes;
 
         Mutant(String test, Change... changes) {
             this.test = test;

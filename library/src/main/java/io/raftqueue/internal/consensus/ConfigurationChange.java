@@ -29,10 +29,8 @@ final class ConfigurationChange {
         }
         ConfigurationChange change = new ConfigurationChange(server, leadership, current, next);
         change.checkValid();
-        if (server.rules.changesAreSafe()) {
-            change.checkLeaderReady();
-            change.checkSingleChange();
-        }
+        change.checkLeaderReady();
+        change.checkSingleChange();
         if (!force) {
             change.checkNewVoters();
             change.checkMajority();

@@ -30,19 +30,7 @@ public final class Consensus {
             ConsensusListener listener,
             RandomGenerator random,
             RaftEngine.Factory engine) {
-        this(options, self, storage, outbox, listener, random, engine, new RaftRules());
-    }
-
-    Consensus(
-            ConsensusOptions options,
-            UUID self,
-            RaftStorage storage,
-            RaftOutbox outbox,
-            ConsensusListener listener,
-            RandomGenerator random,
-            RaftEngine.Factory engine,
-            RaftRules rules) {
-        this.server = new Server(options, self, storage, outbox, listener, random, engine, rules);
+        this.server = new Server(options, self, storage, outbox, listener, random, engine);
     }
 
     /**

@@ -132,13 +132,11 @@ final class Election {
     boolean isUpToDate(long lastIndex, long lastTerm) {
         long localIndex = server.storage.lastIndex();
         long localTerm = server.storage.termAt(localIndex);
-        return !server.rules.votersCompareLogs()
-                || lastTerm > localTerm
-                || (lastTerm == localTerm && lastIndex >= localIndex);
+        return lastTerm > localTerm || (lastTerm == localTerm && lastIndex >= localIndex);
     }
 
     void onPreVoteRequest(UUID from, PreVoteRequest r) {
-        boolean sticky = server.rules.sticksToLiveLeader() && server.hasLiveLeader();
+        boolean sticky = server.hasLiveLeader();
         boolean grant = r.term() > server.term() && !sticky && isUpToDate(r.lastIndex(), r.lastTerm());
         if (grant && server.role == RaftRole.FOLLOWER && !yielded) {
             // Yield to the other candidate, once: simultaneous elections would split the vote.
@@ -163,7 +161,7 @@ final class Election {
 
     void onVoteRequest(UUID from, VoteRequest r) {
         boolean transfer = r.transfer() && server.isKnownMember(from);
-        if (r.term() > server.term() && !transfer && server.rules.sticksToLiveLeader() && server.hasLiveLeader()) {
+        if (r.term() > server.term() && !transfer && server.hasLiveLeader()) {
             return; // a partitioned or removed server must not disrupt a live leader
         }
         if (server.engine.onVoteRequest(from, r) && isUpToDate(r.lastIndex(), r.lastTerm())) {

@@ -137,13 +137,11 @@ final class FollowerLog {
     }
 
     private void commit() {
-        long trusted = server.rules.trustsOnlyVerified() ? verified : server.storage.lastIndex();
-        server.engine.commitTo(Math.min(leaderCommit, trusted));
+        server.engine.commitTo(Math.min(leaderCommit, verified));
     }
 
     private long ackIndex() {
-        long trusted = server.rules.trustsOnlyVerified() ? verified : server.storage.lastIndex();
-        return server.rules.followersAckOnlyDurable() ? Math.min(trusted, server.storage.durableIndex()) : trusted;
+        return Math.min(verified, server.storage.durableIndex());
     }
 
     void durableAdvanced() {

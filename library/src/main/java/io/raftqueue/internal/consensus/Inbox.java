@@ -56,11 +56,8 @@ final class Inbox {
 
     /** Whether the message is for this incarnation and from this cluster. */
     private boolean isCorrectlyAddressed(Envelope e) {
-        if (server.rules.checksIncarnation() && !e.to().equals(server.self)) {
+        if (!e.to().equals(server.self) || e.from().equals(server.self)) {
             return false;
-        }
-        if (e.from().equals(server.self) || !server.rules.checksCluster()) {
-            return !e.from().equals(server.self);
         }
         UUID localCluster = server.clusterId();
         UUID senderCluster = e.clusterId();
@@ -107,10 +104,8 @@ final class Inbox {
 
     private void stepFollower(UUID from, RaftMessage m) {
         if (m.term() < server.term()) {
-            if (server.rules.respondsToStaleTerms()) {
-                // Makes a stale leader step down by sending it the newer term.
-                server.send(from, new AppendResponse(server.term(), 0, 0));
-            }
+            // Makes a stale leader step down by sending it the newer term.
+            server.send(from, new AppendResponse(server.term(), 0, 0));
             return;
         }
         if (m.term() > server.term()) {
@@ -156,6 +151,6 @@ final class Inbox {
             return false; // a delayed chunk does not establish the leader; the next heartbeat does
         }
         server.follow(leader);
-        return index > server.commitIndex || !server.rules.ignoresStaleSnapshots();
+        return index > server.commitIndex;
     }
 }

@@ -44,20 +44,18 @@ final class LeaderReads {
         if (waiting.isEmpty() || !inRound.isEmpty()) {
             return;
         }
-        if (server.rules.readsWaitForNoOp() && !leadership.serving()) {
+        if (!leadership.serving()) {
             return;
         }
         inRound = waiting;
         waiting = new ArrayList<>();
         index = server.commitIndex;
-        if (server.rules.readsNeedRound()) {
-            round = leadership.broadcastHeartbeat();
-        }
+        round = leadership.broadcastHeartbeat();
         confirm();
     }
 
     private void confirm() {
-        if (inRound.isEmpty() || (server.rules.readsNeedRound() && !leadership.quorumAcked(round))) {
+        if (inRound.isEmpty() || !leadership.quorumAcked(round)) {
             return;
         }
         List<PendingRead> ready = inRound;

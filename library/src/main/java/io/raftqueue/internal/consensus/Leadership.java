@@ -180,9 +180,8 @@ final class Leadership {
 
     /** Whether too few voters have responded recently (CheckQuorum). */
     private boolean hasLostQuorum() {
-        return server.rules.checksQuorum()
-                && activeVoters(server.options.quorumTimeout().toNanos(), server.configuration(), false)
-                        < server.majority();
+        return activeVoters(server.options.quorumTimeout().toNanos(), server.configuration(), false)
+                < server.majority();
     }
 
     /**

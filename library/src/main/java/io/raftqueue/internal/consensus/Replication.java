@@ -32,9 +32,6 @@ final class Replication {
     }
 
     private void resendIfLost(FollowerProgress f) {
-        if (!server.rules.resendsByTimer()) {
-            return;
-        }
         long interval = server.options.heartbeatInterval().toNanos();
         if (f.state == State.PROBE && f.probing && server.now - f.lastProgressAt >= interval) {
             f.probing = false;
@@ -46,9 +43,7 @@ final class Replication {
 
     private void stream(FollowerProgress f) {
         long last = server.storage.lastIndex();
-        while (f.state == State.REPLICATE
-                && f.next <= last
-                && (f.windowOpen(server.options) || !server.rules.boundsWindow())) {
+        while (f.state == State.REPLICATE && f.next <= last && f.windowOpen(server.options)) {
             long freeWindow = Math.max(1, server.options.windowEntries() - f.inFlightEntries());
             List<Entry> entries = f.next < server.storage.firstIndex()
                     ? List.of()

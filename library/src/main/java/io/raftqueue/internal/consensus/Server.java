@@ -11,7 +11,6 @@ final class Server {
     final RaftStorage storage;
     final ConsensusListener listener;
     final RandomGenerator random;
-    final RaftRules rules;
     final Configurations configurations = new Configurations();
     final ClusterTime time = new ClusterTime();
     final Election election;
@@ -42,15 +41,13 @@ final class Server {
             RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random,
-            RaftEngine.Factory engines,
-            RaftRules rules) {
+            RaftEngine.Factory engines) {
         this.options = options;
         this.self = self;
         this.storage = storage;
         this.outbox = outbox;
         this.listener = listener;
         this.random = random;
-        this.rules = rules;
         this.election = new Election(this);
         this.followerLog = new FollowerLog(this);
         this.reads = new Reads(this);
@@ -61,7 +58,7 @@ final class Server {
 
     /** Returns a new, unstarted server with the same dependencies. */
     Server recreate() {
-        return new Server(options, self, storage, outbox, listener, random, engines, rules);
+        return new Server(options, self, storage, outbox, listener, random, engines);
     }
 
     long term() {
@@ -71,9 +68,7 @@ final class Server {
     /** Returns the configuration in effect: the newest in the log, committed or not (thesis 4.1). */
     @Nullable
     Configuration configuration() {
-        return rules.newestConfigurationCounts()
-                ? configurations.newest()
-                : configurations.at(Math.max(commitIndex, configurations.oldestIndex()));
+        return configurations.newest();
     }
 
     @Nullable
@@ -84,7 +79,7 @@ final class Server {
 
     boolean countsTowardsQuorum(UUID incarnation) {
         Configuration c = configuration();
-        return c != null && (rules.countsOnlyVoters() ? c.isVoter(incarnation) : c.member(incarnation) != null);
+        return c != null && c.isVoter(incarnation);
     }
 
     int majority() {
@@ -106,10 +101,7 @@ final class Server {
             return true;
         }
         Configuration before = configurations.beforeNewest();
-        return configurations.newestIndex() > commitIndex
-                && before != null
-                && before.isVoter(self)
-                && rules.removedCampaignUntilCommitted();
+        return configurations.newestIndex() > commitIndex && before != null && before.isVoter(self);
     }
 
     void send(UUID to, RaftMessage message) {
@@ -326,11 +318,9 @@ final class Server {
             return;
         }
         readTime();
-        if (rules.adoptsSnapshotConfiguration() || configurations.newest() == null) {
-            configurations.clear();
-            configurations.put(s.index(), s.configuration());
-            readConfigurations(s.index() + 1, storage.lastIndex());
-        }
+        configurations.clear();
+        configurations.put(s.index(), s.configuration());
+        readConfigurations(s.index() + 1, storage.lastIndex());
         commitIndex = s.index();
         engine.onLogLoaded();
         configurationChanged();

@@ -13,7 +13,7 @@
  * {@link io.raftqueue.internal.consensus.RaftOutbox} and a {@link io.raftqueue.internal.consensus.ConsensusListener}.
  *
  * <p>The tests cover each rule with a step-by-step scenario, and all rules together with millions of simulated
- * schedules. {@code RaftRules} lets them disable one rule and check that the simulation detects it.
+ * schedules. {@code MutantsTest} removes one rule at a time from the source, and checks that they detect it.
  */
 @NullMarked
 package io.raftqueue.internal.consensus;

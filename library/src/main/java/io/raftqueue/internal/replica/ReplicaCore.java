@@ -7,15 +7,11 @@ import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.ConsensusListener;
-import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
-import io.raftqueue.internal.consensus.RaftOutbox;
 import io.raftqueue.internal.consensus.RaftRole;
-import io.raftqueue.internal.consensus.RaftStorage;
 import io.raftqueue.internal.consensus.SnapshotPoint;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
@@ -36,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,17 +44,6 @@ import org.jspecify.annotations.Nullable;
  * anything else.
  */
 final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchProcessor, PeerInbox {
-    /** Creates the consensus module. Tests disable one Raft rule at a time, to prove that each is needed. */
-    interface ConsensusFactory {
-        Consensus consensus(
-                ConsensusOptions options,
-                UUID self,
-                RaftStorage storage,
-                RaftOutbox outbox,
-                ConsensusListener listener,
-                RandomGenerator random,
-                RaftEngine.Factory engine);
-    }
 
     final Environment env;
     final SegmentedLog log;
@@ -96,10 +80,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     private long now;
 
     ReplicaCore(Environment env) {
-        this(env, Consensus::new);
-    }
-
-    ReplicaCore(Environment env, ConsensusFactory consensusFactory) {
         this.env = env;
         this.log = env.log();
         this.stalls = new StallDetector(
@@ -111,8 +91,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         this.stateWatcher = new StateWatcher(log, env.events(), takes);
         this.headerSizes = stateWatcher.headerSizes;
         this.applier = new Applier(this);
-        this.consensus =
-                consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
+        this.consensus = new Consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
         this.heap = new HeapCapacity(env.heap(), env.nanoTime());

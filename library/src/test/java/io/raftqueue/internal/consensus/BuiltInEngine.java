@@ -18,44 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class BuiltInEngine implements RaftEngine {
 
-    /**
-     * The rules that a {@link Mutant} can disable only here. They show that the simulations detect such violations;
-     * {@code HardeningMutantsTest} removes their counterparts from the protocols of jgroups-raft.
-     */
-    static class Rules extends RaftRules {
-        /** A follower truncates its log at the first entry whose term differs (paper, figure 2, AppendEntries 3). */
-        boolean comparesEveryTerm() {
-            return true;
-        }
-
-        /** The leader's copy of an entry counts only once it is durable (thesis 10.2.1). */
-        boolean selfCountsOnlyWhenDurable() {
-            return true;
-        }
-
-        /** Only entries of the current term are committed by counting replicas (paper, 5.4.2). */
-        boolean commitsOnlyCurrentTerm() {
-            return true;
-        }
-
-        /** One vote per term (paper, 5.2). */
-        boolean votesOnce() {
-            return true;
-        }
-
-        /** Votes of another term do not count. */
-        boolean dropsVotesOfOtherTerms() {
-            return true;
-        }
-    }
-
     private final Server server;
-    private final Rules rules;
     private final Set<UUID> votes = new LinkedHashSet<>();
 
     BuiltInEngine(Server server) {
         this.server = server;
-        this.rules = server.rules instanceof Rules own ? own : new Rules();
     }
 
     @Override
@@ -87,9 +54,7 @@ final class BuiltInEngine implements RaftEngine {
     public boolean onVoteRequest(UUID from, VoteRequest r) {
         boolean canVote = r.term() > server.term()
                 || (r.term() == server.term()
-                        && (!rules.votesOnce()
-                                || server.storage.votedFor() == null
-                                || from.equals(server.storage.votedFor())));
+                        && (server.storage.votedFor() == null || from.equals(server.storage.votedFor())));
         boolean grant = canVote && server.election.isUpToDate(r.lastIndex(), r.lastTerm());
         if (r.term() > server.term()) {
             server.advanceTerm(r.term(), grant ? from : null);
@@ -102,9 +67,7 @@ final class BuiltInEngine implements RaftEngine {
 
     @Override
     public void onVote(UUID from, RaftMessage response) {
-        if (response instanceof VoteResponse r
-                && r.granted()
-                && (r.term() == server.term() || !rules.dropsVotesOfOtherTerms())) {
+        if (response instanceof VoteResponse r && r.granted() && r.term() == server.term()) {
             winsWith(from);
         }
     }
@@ -151,9 +114,8 @@ final class BuiltInEngine implements RaftEngine {
         int existing = 0;
         while (existing < entries.size()) {
             Entry e = entries.get(existing);
-            boolean same = e.index() <= server.commitIndex
-                    || (e.index() <= last && storage.termAt(e.index()) == e.term())
-                    || (e.index() <= last && existing > 0 && !rules.comparesEveryTerm());
+            boolean same =
+                    e.index() <= server.commitIndex || (e.index() <= last && storage.termAt(e.index()) == e.term());
             if (!same) {
                 break;
             }
@@ -197,10 +159,8 @@ final class BuiltInEngine implements RaftEngine {
     @Override
     public void commitReplicated() {
         Leadership leadership = Objects.requireNonNull(server.leadership);
-        long index = leadership.quorumIndex(
-                rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
-        if (index > server.commitIndex
-                && (server.storage.termAt(index) == leadership.term || !rules.commitsOnlyCurrentTerm())) {
+        long index = leadership.quorumIndex(server.storage.durableIndex());
+        if (index > server.commitIndex && server.storage.termAt(index) == leadership.term) {
             server.commitTo(index);
         }
     }

@@ -73,10 +73,13 @@ final class Campaign {
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
         int voters = args.length > 2 ? Integer.parseInt(args[2]) : 3;
         Campaign c = run(
-                first, schedules, o -> !o.violations().isEmpty(), seed -> new Schedule(seed, voters, new RaftRules()));
+                first,
+                schedules,
+                o -> !o.violations().isEmpty(),
+                seed -> new Schedule(seed, voters, SimulatedEngine.DIRECT));
         System.out.println(c.summary());
         for (Schedule.Outcome o : c.failures) {
-            System.out.println(replay(new Schedule(o.seed(), voters, new RaftRules())));
+            System.out.println(replay(new Schedule(o.seed(), voters, SimulatedEngine.DIRECT)));
         }
     }
 }

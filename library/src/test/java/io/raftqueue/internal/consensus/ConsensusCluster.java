@@ -23,7 +23,7 @@ public final class ConsensusCluster implements EngineCluster {
 
     /** Creates and starts a cluster of {@code size} voters. */
     public ConsensusCluster(long seed, int size) {
-        cluster = new SimulatedCluster(seed, new RaftRules(), SimulatedCluster.smallOptions());
+        cluster = new SimulatedCluster(seed, SimulatedEngine.DIRECT, SimulatedCluster.smallOptions());
         cluster.bootstrap(size);
         observedIndex = new long[size];
         starts = new int[size];

@@ -17,7 +17,7 @@ public final class ConsensusProofs {
 
     private static Proof proof(RaftScenario scenario) {
         return Proof.of("scenario: " + scenario.description(), () -> {
-            String failure = scenario.run(new RaftRules());
+            String failure = scenario.run(SimulatedEngine.DIRECT);
             if (failure != null) {
                 throw new AssertionError(failure);
             }

@@ -19,6 +19,6 @@ class ConsensusScenariosTest {
     @ParameterizedTest
     @MethodSource("stories")
     void holds(SimulatedEngine engine, RaftScenario scenario) {
-        assertThat(scenario.run(engine.rules())).isNull();
+        assertThat(scenario.run(engine)).isNull();
     }
 }

@@ -42,8 +42,8 @@ final class DurabilityScenarios {
 
     private DurabilityScenarios() {}
 
-    private static void leaderCountsOnlyWhenDurable(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void leaderCountsOnlyWhenDurable(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -61,8 +61,8 @@ final class DurabilityScenarios {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    private static void ackWhenDurable(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void ackWhenDurable(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -91,8 +91,8 @@ final class DurabilityScenarios {
         }
     }
 
-    private static void followerDiskFull(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void followerDiskFull(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
         c.elect(a);
@@ -105,8 +105,8 @@ final class DurabilityScenarios {
         assertThat(f.applied).isEqualTo(a.applied);
     }
 
-    private static void snapshotClearsDiskFull(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void snapshotClearsDiskFull(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
         c.elect(a);
@@ -128,8 +128,8 @@ final class DurabilityScenarios {
         assertThat(f.consensus.isDiskFull()).as("full").isFalse();
     }
 
-    private static void leaderDiskFull(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void leaderDiskFull(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.propose(a);
@@ -152,8 +152,8 @@ final class DurabilityScenarios {
     }
 
     /** The configuration entry fits on disk, but the proposals buffered before it do not. A moment later both fit. */
-    private static void changeRejectedOnFullDisk(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void changeRejectedOnFullDisk(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer d = c.addServer();
@@ -184,8 +184,8 @@ final class DurabilityScenarios {
         }
     }
 
-    private static void clusterTime(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void clusterTime(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -209,8 +209,8 @@ final class DurabilityScenarios {
         }
     }
 
-    private static void suspendedLeaderTime(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void suspendedLeaderTime(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -234,8 +234,8 @@ final class DurabilityScenarios {
         assertThat(a.storage.entry(c.propose(a)).time()).isBetween(startTime, startTime + elapsed + elapsed / 10);
     }
 
-    private static void snapshot(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void snapshot(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
         c.elect(a);

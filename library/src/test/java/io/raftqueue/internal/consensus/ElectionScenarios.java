@@ -58,21 +58,19 @@ final class ElectionScenarios {
     private ElectionScenarios() {}
 
     /** The vote of a server whose log has only the first entry. */
-    private static RaftMessage vote(RaftRules rules, long term) {
-        return SimulatedEngine.of(rules) != SimulatedEngine.JGROUPS
+    private static RaftMessage vote(SimulatedEngine engine, long term) {
+        return engine != SimulatedEngine.JGROUPS
                 ? new RaftMessage.VoteResponse(term, true)
                 : new RaftMessage.VoteWithLog(term, 1, 1);
     }
 
     /** jgroups-raft refuses a vote by not responding. */
-    private static List<RaftMessage> refusal(RaftRules rules, long term) {
-        return SimulatedEngine.of(rules) == SimulatedEngine.RELEASED
-                ? List.of(new RaftMessage.VoteResponse(term, false))
-                : List.of();
+    private static List<RaftMessage> refusal(SimulatedEngine engine, long term) {
+        return engine == SimulatedEngine.RELEASED ? List.of(new RaftMessage.VoteResponse(term, false)) : List.of();
     }
 
-    private static void noAckToAnOldLeader(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void noAckToAnOldLeader(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -90,9 +88,9 @@ final class ElectionScenarios {
     }
 
     /** A vote arrives after two 700 ms fsyncs, the candidate's and the voter's. */
-    private static void slowVotes(RaftRules rules) {
+    private static void slowVotes(SimulatedEngine engine) {
         record Late(long due, int to, Envelope vote) {}
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         var late = new ArrayDeque<Late>();
         for (int millis = 0; millis < 15_000; millis += 20) {
             c.advance(20);
@@ -119,8 +117,8 @@ final class ElectionScenarios {
         assertThat(c.servers).as("a leader after 15 s").anyMatch(s -> s.consensus.role() == RaftRole.LEADER);
     }
 
-    private static void logsAreCompared(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void logsAreCompared(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer lagging = c.server(2);
         c.elect(a);
@@ -137,8 +135,8 @@ final class ElectionScenarios {
         assertThat(lagging.roles).noneMatch(r -> r.startsWith("LEADER"));
     }
 
-    private static void oldLeaderOfANewTerm(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void oldLeaderOfANewTerm(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -149,8 +147,8 @@ final class ElectionScenarios {
         assertThat(b.consensus.leader()).isNull();
     }
 
-    private static void votesOfAnotherTerm(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void votesOfAnotherTerm(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         UUID b = c.server(1).incarnation;
         c.now += 2500 * SimulatedCluster.MILLI;
@@ -161,14 +159,14 @@ final class ElectionScenarios {
         a.tick();
         a.receive(envelope(a, b, new RaftMessage.PreVoteResponse(2, 3, true)));
         assertThat(a.consensus.term()).isEqualTo(3);
-        a.receive(envelope(a, b, vote(rules, 2)));
+        a.receive(envelope(a, b, vote(engine, 2)));
         assertThat(a.consensus.role()).as("role after a late vote of term 2").isEqualTo(RaftRole.CANDIDATE);
-        a.receive(envelope(a, b, vote(rules, 3)));
+        a.receive(envelope(a, b, vote(engine, 3)));
         assertThat(a.consensus.role()).isEqualTo(RaftRole.LEADER);
     }
 
-    private static void voteSurvivesACrash(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void voteSurvivesACrash(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         a.flush();
@@ -176,21 +174,21 @@ final class ElectionScenarios {
         a.start();
         c.network.drop(0, 2);
         a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
-        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(rules, 5));
+        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(engine, 5));
         assertThat(a.consensus.term()).isEqualTo(5);
     }
 
-    private static void oneVote(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void oneVote(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
-        assertThat(c.network.link(0, 1)).extracting(e -> e.message()).contains(vote(rules, 5));
-        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(rules, 5));
+        assertThat(c.network.link(0, 1)).extracting(e -> e.message()).contains(vote(engine, 5));
+        assertThat(c.network.link(0, 2)).extracting(e -> e.message()).containsExactlyElementsOf(refusal(engine, 5));
     }
 
-    private static void termOnlyGrows(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void termOnlyGrows(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.isolate(a);
@@ -208,8 +206,8 @@ final class ElectionScenarios {
         assertThat(a.consensus.term()).isEqualTo(term);
     }
 
-    private static void preVoteNeedsOnlyAQuorum(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void preVoteNeedsOnlyAQuorum(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         c.server(2).crash();
         for (int lost = 0; lost < 3; lost++) { // the first requests and responses are lost
             c.advance(2500);
@@ -220,8 +218,8 @@ final class ElectionScenarios {
         assertThat(c.servers).filteredOn(SimulatedServer::leads).hasSize(1);
     }
 
-    private static void noDisruption(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void noDisruption(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long term = a.consensus.term();
@@ -235,8 +233,8 @@ final class ElectionScenarios {
         assertThat(a.consensus.term()).isEqualTo(term);
     }
 
-    private static void staleLeaderLearnsNewerTerm(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void staleLeaderLearnsNewerTerm(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -252,8 +250,8 @@ final class ElectionScenarios {
                 .isEqualTo(a.applied);
     }
 
-    private static void partitionedLeaderStepsDown(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void partitionedLeaderStepsDown(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.isolate(a);
@@ -264,8 +262,8 @@ final class ElectionScenarios {
                 .hasSize(1);
     }
 
-    private static void learnerWithoutCluster(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void learnerWithoutCluster(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         c.elect(c.server(0));
         long term = c.server(0).consensus.term();
         SimulatedServer learner = c.addServer();
@@ -279,8 +277,8 @@ final class ElectionScenarios {
         assertThat(c.server(1).consensus.term()).isEqualTo(term);
     }
 
-    private static void anotherCluster(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void anotherCluster(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         UUID foreign = new UUID(6, 6);
@@ -307,8 +305,8 @@ final class ElectionScenarios {
         assertThat(started.consensus.term()).isEqualTo(term);
     }
 
-    private static void transfer(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void transfer(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -321,8 +319,8 @@ final class ElectionScenarios {
         assertThat(a.consensus.leader()).isEqualTo(b.incarnation);
     }
 
-    private static void reads(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void reads(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
         c.elect(a);
@@ -340,8 +338,8 @@ final class ElectionScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void brokenLink(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void brokenLink(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.run(300);
@@ -354,8 +352,8 @@ final class ElectionScenarios {
                 .hasSize(1);
     }
 
-    private static void followersGone(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void followersGone(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.server(1).crash();
@@ -368,8 +366,8 @@ final class ElectionScenarios {
         assertThat(a.leads()).as("with no follower left").isFalse();
     }
 
-    private static void flappingLinks(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void flappingLinks(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long term = a.consensus.term();

@@ -34,8 +34,8 @@ final class EngineScenarios {
         return f;
     }
 
-    private static void probeOfATail(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void probeOfATail(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer f = withTail(c);
         f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 2, 2, 9, 0, List.of())));
         f.flush();
@@ -45,8 +45,8 @@ final class EngineScenarios {
                 .containsExactly(new RaftMessage.AppendResponse(3, 2, 2));
     }
 
-    private static void conflictKeepsPrefix(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void conflictKeepsPrefix(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer f = withTail(c);
         f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 3, 3, 0, 0, List.of())));
         assertThat(c.network.link(0, 2))
@@ -55,8 +55,8 @@ final class EngineScenarios {
         assertThat(f.storage.termAt(2)).as("entry 2, which may be committed").isEqualTo(2);
     }
 
-    private static void partlyOnAMajority(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void partlyOnAMajority(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long first = c.propose(a);
@@ -72,8 +72,8 @@ final class EngineScenarios {
         leader.flush();
     }
 
-    private static void failedApply(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void failedApply(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         var failure = new IllegalArgumentException("unknown command");
@@ -83,8 +83,8 @@ final class EngineScenarios {
                 .isSameAs(failure);
     }
 
-    private static void namesake(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void namesake(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer wiped = c.wipe(c.server(1));
@@ -102,8 +102,8 @@ final class EngineScenarios {
         return leader.consensus.changeConfiguration(next, true, leader.now());
     }
 
-    private static void removedVoter(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(4, rules);
+    private static void removedVoter(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(4, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long x = c.propose(a);
@@ -117,8 +117,8 @@ final class EngineScenarios {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    private static void removedLeader(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void removedLeader(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.server(2).crash();
@@ -133,8 +133,8 @@ final class EngineScenarios {
         assertThat(a.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
     }
 
-    private static void longerLog(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void longerLog(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer lagging = campaignWithShortLog(c);
         c.settle();
         assertThat(c.server(1).consensus.term()).isEqualTo(lagging.consensus.term());

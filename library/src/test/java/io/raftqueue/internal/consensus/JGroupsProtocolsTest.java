@@ -117,7 +117,7 @@ class JGroupsProtocolsTest {
 
     @Test
     void logOfAVoterThatLeftTheViewStillCounts() {
-        SimulatedCluster onStack = SimulatedCluster.of(3, SimulatedEngine.JGROUPS.rules());
+        SimulatedCluster onStack = SimulatedCluster.of(3, SimulatedEngine.JGROUPS);
         SimulatedServer lagging = EngineScenarios.campaignWithShortLog(onStack);
         raft(lagging).setUpProtocol(new Protocol() {
             @Override
@@ -205,7 +205,7 @@ class JGroupsProtocolsTest {
     @ParameterizedTest
     @EnumSource(names = {"RELEASED", "DIRECT"})
     void refusedCandidateDoesNotUseUpTheVote(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine.rules());
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer voter = c.server(0);
         SimulatedServer current = c.server(1);
         SimulatedServer lagging = c.server(2);
@@ -225,7 +225,7 @@ class JGroupsProtocolsTest {
     @ParameterizedTest
     @EnumSource
     void leaderIgnoresAVoteRequestOfTermZero(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine.rules());
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer leader = c.server(0);
         c.elect(leader);
         var request = new RaftMessage.VoteRequest(0, 0, -1, false);

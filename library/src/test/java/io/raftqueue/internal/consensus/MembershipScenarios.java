@@ -97,8 +97,8 @@ final class MembershipScenarios {
         assertThat(leader.consensus.configurationCommitted()).isTrue();
     }
 
-    private static void newestConfigurationCounts(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void newestConfigurationCounts(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -119,8 +119,8 @@ final class MembershipScenarios {
         assertThat(current(d).isVoter(d.incarnation)).isTrue();
     }
 
-    private static void oneChangeAtATime(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void oneChangeAtATime(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.electAndDropMessages(a, a, c.server(1), c.server(2));
         Configuration three = current(a);
@@ -144,8 +144,8 @@ final class MembershipScenarios {
                         e -> assertThat(e.reason()).isEqualTo(reason));
     }
 
-    private static void learnersDoNotCount(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void learnersDoNotCount(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         join(c, a);
@@ -165,8 +165,8 @@ final class MembershipScenarios {
         assertThat(a.leads()).as("leads with two learners").isFalse();
     }
 
-    private static void membersOfASnapshot(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void membersOfASnapshot(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -186,8 +186,8 @@ final class MembershipScenarios {
         assertThat(wins(c, b)).as("elected by two of five").isFalse();
     }
 
-    private static void newcomerLearnsMembers(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void newcomerLearnsMembers(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer d = c.addServer();
@@ -204,8 +204,8 @@ final class MembershipScenarios {
         assertThat(wins(c, d)).as("elected by itself, as a learner").isFalse();
     }
 
-    private static void previousIncarnation(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void previousIncarnation(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer fresh = c.wipe(c.server(1));
         UUID former = new UUID(0xA11, 2);
@@ -216,8 +216,8 @@ final class MembershipScenarios {
         assertThat(fresh.storage.term()).isZero();
     }
 
-    private static void replacedDisk(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void replacedDisk(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer lagging = c.server(2);
         c.elect(a);
@@ -241,8 +241,8 @@ final class MembershipScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void replace(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void replace(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.propose(a);
@@ -263,8 +263,8 @@ final class MembershipScenarios {
         assertThat(a.consensus.commitIndex()).as("committed with the new voter").isEqualTo(x);
     }
 
-    private static void votesBeforeLearningOfPromotion(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(1, rules);
+    private static void votesBeforeLearningOfPromotion(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(1, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer b = join(c, a);
@@ -280,8 +280,8 @@ final class MembershipScenarios {
         assertThat(b.consensus.role()).isEqualTo(RaftRole.FOLLOWER);
     }
 
-    private static void leaderLeaves(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void leaderLeaves(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         change(a, current(a).without(a.incarnation));
@@ -292,8 +292,8 @@ final class MembershipScenarios {
                 .hasSize(1);
     }
 
-    private static void removedFollowerCampaigns(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(2, rules);
+    private static void removedFollowerCampaigns(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(2, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -314,8 +314,8 @@ final class MembershipScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void removedLeaderCampaigns(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(2, rules);
+    private static void removedLeaderCampaigns(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(2, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -336,8 +336,8 @@ final class MembershipScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void removedServerStopsCampaigning(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void removedServerStopsCampaigning(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer removedServer = c.server(2);
         c.elect(a);
@@ -357,8 +357,8 @@ final class MembershipScenarios {
         assertThat(a.consensus.term()).as("term").isEqualTo(term);
     }
 
-    private static void unsafeChangesAreRejected(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void unsafeChangesAreRejected(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer d = c.addServer();

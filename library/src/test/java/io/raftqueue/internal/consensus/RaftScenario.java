@@ -9,9 +9,9 @@ import java.util.stream.Stream;
  *
  * @param row the row of the table
  * @param description the property that must hold
- * @param steps runs the scenario with the given rules, and throws if the property is violated
+ * @param steps runs the scenario with the given engine, and throws if the property is violated
  */
-record RaftScenario(String row, String description, Consumer<RaftRules> steps) {
+record RaftScenario(String row, String description, Consumer<SimulatedEngine> steps) {
     static List<RaftScenario> all() {
         return Stream.of(
                         ReplicationScenarios.ALL,
@@ -24,9 +24,9 @@ record RaftScenario(String row, String description, Consumer<RaftRules> steps) {
     }
 
     /** Runs the scenario and returns its failure, or null. */
-    String run(RaftRules rules) {
+    String run(SimulatedEngine engine) {
         try {
-            steps.accept(rules);
+            steps.accept(engine);
             return null;
         } catch (AssertionError | IllegalStateException e) {
             String first = String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " ");

@@ -46,8 +46,8 @@ final class ReplicationScenarios {
 
     private ReplicationScenarios() {}
 
-    private static void aReadCommitsNothing(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void aReadCommitsNothing(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.isolate(a);
@@ -66,8 +66,8 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void deposedTail(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void deposedTail(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -94,8 +94,8 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void overlappingBatch(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void overlappingBatch(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer f = c.server(0);
         UUID one = c.server(1).incarnation;
         UUID two = c.server(2).incarnation;
@@ -126,7 +126,7 @@ final class ReplicationScenarios {
     }
 
     /** Paper, figure 8: the entry of term 2 is on a majority under the leader of term 4, and can still be lost. */
-    private static void figure8(RaftRules rules) {
+    private static void figure8(SimulatedEngine engine) {
         ConsensusOptions d = SimulatedCluster.smallOptions();
         ConsensusOptions entryByEntry = new ConsensusOptions(
                 d.electionTimeoutMin(),
@@ -139,7 +139,7 @@ final class ReplicationScenarios {
                 1,
                 1000,
                 0);
-        SimulatedCluster c = SimulatedCluster.of(5, rules, entryByEntry);
+        SimulatedCluster c = SimulatedCluster.of(5, engine, entryByEntry);
         SimulatedServer s1 = c.server(0);
         SimulatedServer s2 = c.server(1);
         SimulatedServer s3 = c.server(2);
@@ -183,8 +183,8 @@ final class ReplicationScenarios {
         assertThat(s1.state.hash()).isEqualTo(s5.state.hash());
     }
 
-    private static void noReadBeforeNoOp(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void noReadBeforeNoOp(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
@@ -214,8 +214,8 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void deposedInTheSameBatch(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void deposedInTheSameBatch(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long last = a.storage.lastIndex();
@@ -231,7 +231,7 @@ final class ReplicationScenarios {
         assertThat(c.network.link(0, 1)).allMatch(e -> !(e.message() instanceof RaftMessage.AppendRequest));
     }
 
-    private static void appendedBeforeSent(RaftRules rules) {
+    private static void appendedBeforeSent(SimulatedEngine engine) {
         SimulatedStorage broken = new SimulatedStorage() {
             @Override
             public void append(List<Entry> entries) {
@@ -254,8 +254,7 @@ final class ReplicationScenarios {
                 (e, m) -> sent.add(e.message()),
                 new NoOpConsensusListener(),
                 new SplittableRandom(1),
-                SimulatedEngine.of(rules).newFactory("a"),
-                rules);
+                engine.newFactory("a"));
         consensus.start(null, 0);
         consensus.tick(0);
         consensus.flush(0);
@@ -266,8 +265,8 @@ final class ReplicationScenarios {
         assertThat(sent).isEmpty();
     }
 
-    private static void catchesUpUnderLoad(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void catchesUpUnderLoad(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
         c.elect(a);
@@ -285,8 +284,8 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void commitsAtOnce(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void commitsAtOnce(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         long x = c.propose(a);
@@ -294,8 +293,8 @@ final class ReplicationScenarios {
         assertThat(c.servers).allMatch(s -> s.applied == x);
     }
 
-    private static void frozenFollower(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void frozenFollower(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         c.elect(a);
         c.server(2).paused = true;
@@ -317,8 +316,8 @@ final class ReplicationScenarios {
     }
 
     /** Entries sent to a frozen follower wait in the connection and are not lost. */
-    private static void resumedFollower(RaftRules rules) {
-        SimulatedCluster c = SimulatedCluster.of(3, rules);
+    private static void resumedFollower(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
         SimulatedServer a = c.server(0);
         SimulatedServer frozen = c.server(2);
         c.elect(a);
@@ -346,9 +345,9 @@ final class ReplicationScenarios {
     }
 
     /** The follower rejects everything after a gap, and its disk may sync older entries between two rejections. */
-    private static void lateRejections(RaftRules rules) {
+    private static void lateRejections(SimulatedEngine engine) {
         for (int syncAt = 0; syncAt < 20; syncAt++) {
-            SimulatedCluster c = SimulatedCluster.of(3, rules);
+            SimulatedCluster c = SimulatedCluster.of(3, engine);
             SimulatedServer a = c.server(0);
             SimulatedServer frozen = c.server(2);
             c.elect(a);

@@ -34,9 +34,9 @@ final class Schedule {
     private final int voters;
     private int steps;
 
-    Schedule(long seed, int voters, RaftRules rules) {
+    Schedule(long seed, int voters, SimulatedEngine engine) {
         this.seed = seed;
-        this.cluster = new SimulatedCluster(seed, rules, SimulatedCluster.smallOptions());
+        this.cluster = new SimulatedCluster(seed, engine, SimulatedCluster.smallOptions());
         this.random = new SplittableRandom(seed ^ 0x5DEECE66DL);
         for (int i = 0; i < CLIENTS; i++) {
             clients.add(new SimulatedClient(i + 1, cluster));

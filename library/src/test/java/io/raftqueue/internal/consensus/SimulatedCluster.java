@@ -20,7 +20,6 @@ final class SimulatedCluster {
     static final long MILLI = 1_000_000L;
 
     final SplittableRandom random;
-    final RaftRules rules;
     final ConsensusOptions options;
     final SimulatedNetwork network = new SimulatedNetwork(this);
     final RaftInvariants checks = new RaftInvariants(this);
@@ -41,14 +40,10 @@ final class SimulatedCluster {
     private int scenarioSerial;
     private final Map<Long, Long> readCalledAt = new HashMap<>();
 
-    SimulatedCluster(long seed, RaftRules rules, ConsensusOptions options) {
+    SimulatedCluster(long seed, SimulatedEngine engine, ConsensusOptions options) {
         this.random = new SplittableRandom(seed);
-        this.rules = rules;
-        this.engines = SimulatedEngine.of(rules);
+        this.engines = engine;
         this.options = options;
-        if (rules instanceof Mutant.Harness harness) {
-            harness.prepare(this);
-        }
     }
 
     /** Small windows and batches, so that short logs fill them. */
@@ -68,15 +63,15 @@ final class SimulatedCluster {
 
     /** Creates and starts a cluster of voters for a scenario. Their logs contain only the bootstrap entry. */
     static SimulatedCluster of(int voters) {
-        return of(voters, new RaftRules());
+        return of(voters, SimulatedEngine.DIRECT);
     }
 
-    static SimulatedCluster of(int voters, RaftRules rules) {
-        return of(voters, rules, smallOptions());
+    static SimulatedCluster of(int voters, SimulatedEngine engine) {
+        return of(voters, engine, smallOptions());
     }
 
-    static SimulatedCluster of(int voters, RaftRules rules, ConsensusOptions options) {
-        SimulatedCluster c = new SimulatedCluster(1, rules, options);
+    static SimulatedCluster of(int voters, SimulatedEngine engine, ConsensusOptions options) {
+        SimulatedCluster c = new SimulatedCluster(1, engine, options);
         c.tracing = true;
         c.bootstrap(voters);
         return c;

@@ -14,23 +14,6 @@ public enum SimulatedEngine implements EngineAssignment {
     /** The {@link BuiltInEngine} of older releases. */
     RELEASED;
 
-    /** Carries the engine to the clusters that a scenario or schedule creates. */
-    private static final class Rules extends RaftRules {
-        final SimulatedEngine engine;
-
-        Rules(SimulatedEngine engine) {
-            this.engine = engine;
-        }
-    }
-
-    RaftRules rules() {
-        return new Rules(this);
-    }
-
-    static SimulatedEngine of(RaftRules rules) {
-        return rules instanceof Rules chosen ? chosen.engine : rules instanceof BuiltInEngine.Rules ? RELEASED : DIRECT;
-    }
-
     @Override
     public SimulatedEngine onStart(int slot) {
         return this;

@@ -75,8 +75,7 @@ final class SimulatedServer implements ConsensusListener {
                 (envelope, to) -> cluster.network.send(this, envelope, to),
                 this,
                 new SplittableRandom(cluster.random.nextLong()),
-                engine,
-                cluster.rules);
+                engine);
         sampledAt = now();
         consensus.start(s == null ? null : s.point(), now());
         flush();

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.Mutant;
+import io.raftqueue.mutants.MutatedLibrary;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -17,7 +19,7 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
         List<NodeMutant> all = new ArrayList<>();
         for (Mutant m : Mutant.values()) {
             if (m.isRule()) {
-                all.add(new NodeMutant(m.name(), m.row, m, nodes -> nodes.consensusFactory = m::consensus));
+                all.add(new NodeMutant(m.name(), m.row, m, nodes -> nodes.engines = m.engine()));
             }
         }
         all.add(new NodeMutant(
@@ -103,6 +105,15 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
         return new NodeClients.TakenMessage(o.queue(), value, o.called(), o.returned());
     }
 
+    /** Calls a static method of a test with this mutant's name, in a library that has this mutant's source changes. */
+    @Nullable
+    Object call(Class<?> test, String method) throws IOException, ReflectiveOperationException {
+        boolean changesSource = consensusMutant != null && consensusMutant.isRule();
+        try (MutatedLibrary library = MutatedLibrary.with(changesSource ? consensusMutant.changes : List.of())) {
+            return library.call(test, method, name);
+        }
+    }
+
     /**
      * Creates a schedule in which a member that stops itself is not a violation. The others continue and are checked.
      */
@@ -113,7 +124,7 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
         return s;
     }
 
-    /** Runs a campaign until a check fails, for at most {@code maxSchedules} schedules. */
+    /** Runs a campaign until a check fails, for at most {@code maxSchedules} schedules. Use it within {@link #call}. */
     NodeCampaign campaign(long firstSeed, int maxSchedules) {
         return NodeCampaign.run(firstSeed, maxSchedules, NodeSchedule.Outcome::unsafe, this::schedule);
     }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.consensus.Mutant;
+import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -45,11 +47,17 @@ class NodeMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void isCaught(NodeMutant mutant) {
+    void isCaught(NodeMutant mutant) throws IOException, ReflectiveOperationException {
+        Object seed = mutant.call(NodeMutantsTest.class, "findFailingSeed");
+        assumeTrue(isFrequent(mutant) || seed != null, "no schedule was found");
+        assertThat(seed).as("the seed of a failed check").isNotNull();
+    }
+
+    static @Nullable Long findFailingSeed(String name) {
+        NodeMutant mutant = NodeMutant.of(name);
         NodeCampaign c = mutant.campaign(FIRST_SEED, SCHEDULES);
         System.out.printf("%-42s %-12s %s%n", mutant, mutant.row(), describe(c));
-        assumeTrue(isFrequent(mutant) || c.failure != null, "no schedule was found");
-        assertThat(c.failure).as("a failed check").isNotNull();
+        return c.failure == null ? null : c.failure.seed();
     }
 
     private static String describe(NodeCampaign c) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.consensus.EngineAssignment;
 import io.raftqueue.internal.consensus.MixedEngines;
 import io.raftqueue.internal.consensus.SimulatedEngine;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
@@ -94,8 +95,13 @@ class NodeSimulationTest {
     }
 
     @Test
-    void failingSeedIsShrunk() {
-        NodeMutant mutant = NodeMutant.of("VOTES_WITHOUT_COMPARING_LOGS");
+    @Tag("slow")
+    void failingSeedIsShrunk() throws IOException, ReflectiveOperationException {
+        NodeMutant.of("VOTES_WITHOUT_COMPARING_LOGS").call(NodeSimulationTest.class, "assertShrinks");
+    }
+
+    static void assertShrinks(String name) {
+        NodeMutant mutant = NodeMutant.of(name);
         NodeCampaign c = mutant.campaign(FIRST_SEED, 2000);
         assertThat(c.failure).isNotNull();
 

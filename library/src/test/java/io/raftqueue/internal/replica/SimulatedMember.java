@@ -151,27 +151,24 @@ final class SimulatedMember extends NoOpEvents {
         Supplier<UUID> uuids = startedBefore && !nodes.uniqueSessions ? () -> new UUID(0, 0) : nodes::uuid;
         directory = DataDirectory.open(disk, name, nodes.identityByName ? () -> new UUID(0xB0B, slot) : uuids);
         log = directory.openLog(nodes.logOptions.withFsync(nodes.fsync), this::body, diskTasks::add);
-        core = new ReplicaCore(
-                new Environment(
-                        new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
-                        nodes.options.startedAt(
-                                Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
-                        nodes.engines.onStart(slot).newFactory(name),
-                        log,
-                        this::send,
-                        Runnable::run,
-                        diskTasks::add,
-                        nodes.asyncFsync ? this::force : Runnable::run,
-                        encodings::add,
-                        raftTasks::add,
-                        raftTasks::add,
-                        new SplittableRandom(nodes.random.nextLong()),
-                        uuids,
-                        this::nanoTime,
-                        this::wallMillis,
-                        this,
-                        new HeapBudget(1L << 40)),
-                nodes.consensusFactory);
+        core = new ReplicaCore(new Environment(
+                new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
+                nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
+                nodes.engines.onStart(slot).newFactory(name),
+                log,
+                this::send,
+                Runnable::run,
+                diskTasks::add,
+                nodes.asyncFsync ? this::force : Runnable::run,
+                encodings::add,
+                raftTasks::add,
+                raftTasks::add,
+                new SplittableRandom(nodes.random.nextLong()),
+                uuids,
+                this::nanoTime,
+                this::wallMillis,
+                this,
+                new HeapBudget(1L << 40)));
         up = true;
         startedBefore = true;
         paused = false;

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.EngineAssignment;
 import io.raftqueue.internal.consensus.Envelope;
@@ -82,8 +81,6 @@ final class SimulatedNodes {
     Consumer<SimulatedMember> onTick = m -> {};
     /** Intercepts each message that is sent. Returning null drops it. */
     UnaryOperator<PeerMessage.@Nullable Envelope> interceptor = UnaryOperator.identity();
-
-    ReplicaCore.ConsensusFactory consensusFactory = Consensus::new;
 
     EngineAssignment engines = SimulatedEngine.DIRECT;
     /** Whether wiped members may temporarily form a separate cluster. Only members of the first cluster are checked. */
