@@ -466,6 +466,11 @@ public final class Membership {
         return member == null ? incarnation.toString() : member.id();
     }
 
+    /** Returns the exception for calls to this member after its removal. */
+    public NoLeaderException removedException() {
+        return removedException(self.name(), Objects.requireNonNull(consensus.configuration()), consensus.leader());
+    }
+
     /**
      * Returns the exception for calls to a removed node. They fail immediately, because the node does not rejoin
      * automatically.

@@ -6,15 +6,20 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.status.ReplicaView;
 import org.jspecify.annotations.Nullable;
 
 /** Admission control for this node's calls. Thread-safe, and never waits for the Raft thread. */
 final class Admission {
-    private final ReplicaCore core;
+    private final String nodeName;
+    private final HeapCapacity heap;
+    private final DiskWatch disk;
 
-    Admission(ReplicaCore core) {
-        this.core = core;
+    Admission(String nodeName, HeapCapacity heap, DiskWatch disk) {
+        this.nodeName = nodeName;
+        this.heap = heap;
+        this.disk = disk;
     }
 
     /**
@@ -25,24 +30,24 @@ final class Admission {
      */
     @Nullable
     RaftQueueException rejection(@Nullable Command command, Growth growth, ReplicaView f) {
-        Configuration configuration = f.configuration();
-        if (f.removed() && configuration != null) {
-            return Membership.removedException(core.env.self().name(), configuration, f.leader());
+        Configuration configuration = f.cluster().configuration();
+        if (f.cluster().removed() && configuration != null) {
+            return Membership.removedException(
+                    nodeName, configuration, f.leadership().leader());
         }
         if (command == null) {
             return null;
         }
-        RaftQueueException heapFull = core.heap.rejection(command, growth);
+        RaftQueueException heapFull = heap.rejection(command, growth);
         if (heapFull != null) {
             return heapFull;
         }
-        if (f.storageFull() && command.needsDiskSpace()) {
-            return new StorageFullException(
-                    "not stored: " + f.sendRejectionReason(core.env.self().name())
-                            + "; takes still work; free some space there and retry");
+        if (f.disks().storageFull() && command.needsDiskSpace()) {
+            return new StorageFullException("not stored: " + f.disks().sendRejectionReason(nodeName)
+                    + "; takes still work; free some space there and retry");
         }
-        if (f.full()) { // the log cannot append, so the state cannot change
-            return core.disk.diskFullException();
+        if (f.disks().full()) { // the log cannot append, so the state cannot change
+            return disk.diskFullException();
         }
         return null;
     }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.queue.RunningDelays;
 import io.raftqueue.internal.text.TimeText;
@@ -33,7 +34,10 @@ final class ClockSteps {
 
     private record Shortening(RunningDelays delays, long millis) {}
 
-    private final ReplicaCore core;
+    private final String nodeName;
+    private final Consensus consensus;
+    private final CurrentState state;
+    private final ClusterWallClock wallClock;
     private final OwnCommand shortening;
     private final Deque<Step> unconfirmed = new ArrayDeque<>();
     private final Deque<Shortening> confirmed = new ArrayDeque<>();
@@ -47,26 +51,36 @@ final class ClockSteps {
     /** The backward steps that no forward step has taken back. Correcting a slow clock must not shorten a delay. */
     private long behindMillis;
 
-    ClockSteps(ReplicaCore core) {
-        this.core = core;
-        this.shortening = new OwnCommand(core);
+    ClockSteps(
+            String nodeName,
+            Consensus consensus,
+            CurrentState state,
+            ClusterWallClock wallClock,
+            OwnCommand shortening) {
+        this.nodeName = nodeName;
+        this.consensus = consensus;
+        this.state = state;
+        this.wallClock = wallClock;
+        this.shortening = shortening;
     }
 
     /** Called for every sample, so that a step is seen before any message that is sent after it. */
     void onSample(ClockSample sample) {
-        Configuration members = core.consensus.configuration();
+        Configuration members = consensus.configuration();
         boolean alone = members != null && members.members().size() == 1;
         if (!alone) {
             unconfirmed.clear();
         }
-        if (!alone || !core.ready() || core.consensus.isNoOpDue()) { // that entry adds a stall or downtime to the clock
+        if (!alone
+                || !state.isReadyToLead()
+                || consensus.isNoOpDue()) { // that entry adds a stall or downtime to the clock
             watching = false;
             return;
         }
-        long ahead = sample.wallMillis() - core.wallClock.millis();
+        long ahead = sample.wallMillis() - wallClock.millis();
         if (!watching) {
             // The clock may have been reset while the node was down. A forward step has been counted as downtime.
-            ClockCheckpoint recorded = core.wallClock.latest();
+            ClockCheckpoint recorded = wallClock.latest();
             wallAhead = recorded == null ? ahead : Math.max(ahead, recorded.wallAhead());
             watching = true;
         }
@@ -83,7 +97,7 @@ final class ClockSteps {
         long beyond = millis - behindMillis;
         behindMillis = Math.max(0, -beyond);
         if (beyond >= MIN_STEP_MILLIS) {
-            unconfirmed.add(new Step(beyond, now, core.state().runningDelays()));
+            unconfirmed.add(new Step(beyond, now, state.get().runningDelays()));
         }
     }
 
@@ -107,12 +121,12 @@ final class ClockSteps {
             LOG.warn(
                     "the clock of {} moved ahead by {}, as when its machine has slept: the delays that were running end"
                             + " that much earlier; times to live, idempotency keys and leases do not",
-                    core.env.self().name(),
+                    nodeName,
                     TimeText.rounded(oldest.millis));
         }
         // A command is not repeated after a failure, because it may have been applied: a delay may end late, not early.
         while (shortening.isDone() && !confirmed.isEmpty()) {
-            ShortenDelays next = confirmed.element().delays.next(core.state(), confirmed.element().millis);
+            ShortenDelays next = confirmed.element().delays.next(state.get(), confirmed.element().millis);
             if (next == null) {
                 confirmed.remove();
             } else {

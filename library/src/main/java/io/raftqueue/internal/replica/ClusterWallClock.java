@@ -2,9 +2,12 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.ClockCheckpoint;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -47,7 +50,12 @@ final class ClusterWallClock {
     /** The record that this process last wrote, and when. */
     private record WrittenRecord(ClockCheckpoint note, long at) {}
 
-    private final ReplicaCore core;
+    private final Environment env;
+    private final SegmentedLog log;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final CurrentState state;
+    private final StallDetector stalls;
     private final Map<UUID, PeerTime> peerTimes = new HashMap<>();
     /** Written only by the Raft thread. */
     private volatile @Nullable ClockCheckpoint latest;
@@ -60,16 +68,22 @@ final class ClusterWallClock {
 
     private long lastOffset;
 
-    ClusterWallClock(ReplicaCore core) {
-        this.core = core;
+    ClusterWallClock(
+            Environment env, Consensus consensus, Membership membership, CurrentState state, StallDetector stalls) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.membership = membership;
+        this.state = state;
+        this.stalls = stalls;
     }
 
     /** Loads the record persisted by the previous run. Call it after the consensus module has started. */
     void start() {
-        latest = core.log.clock();
+        latest = log.clock();
         lastDurable = latest;
         if (latest != null) {
-            core.consensus.restoreLeaderTime(latest.term(), latest.time());
+            consensus.restoreLeaderTime(latest.term(), latest.time());
         }
     }
 
@@ -81,13 +95,13 @@ final class ClusterWallClock {
 
     /** Returns the cluster wall clock in milliseconds, as known to this member. */
     long millis() {
-        return core.consensus.clusterTime() + core.state().wallClockOffset();
+        return consensus.clusterTime() + state.get().wallClockOffset();
     }
 
     /** Sends this member's time to a candidate. */
     void sendTimeTo(UUID candidate) {
         if (latest != null && isSupportedByAll()) {
-            core.membership.send(candidate, new PeerMessage.WallClockTime(estimateTime(latest)));
+            membership.send(candidate, new PeerMessage.WallClockTime(estimateTime(latest)));
         }
     }
 
@@ -96,7 +110,7 @@ final class ClusterWallClock {
     }
 
     private long wallMillis() {
-        return core.stalls.latest().wallMillis();
+        return stalls.latest().wallMillis();
     }
 
     private long estimateTime(ClockCheckpoint note) {
@@ -105,7 +119,7 @@ final class ClusterWallClock {
 
     /** Whether all current and future members support the cluster wall clock. */
     boolean isSupportedByAll() {
-        return Feature.CLUSTER_WALL_CLOCK.isIn(core.membership.formatLevel()) || (latest != null && latest.shared());
+        return Feature.CLUSTER_WALL_CLOCK.isIn(membership.formatLevel()) || (latest != null && latest.shared());
     }
 
     /** Returns the latest time that a majority of these members has reached, or -1 if it is unknown. */
@@ -120,8 +134,7 @@ final class ClusterWallClock {
             PeerTime peerTime = peerTimes.get(member.incarnation());
             if (peerTime != null) {
                 times[known++] = peerTime.millis(now);
-            } else if (latest != null
-                    && member.incarnation().equals(core.env.self().incarnation())) {
+            } else if (latest != null && member.incarnation().equals(env.self().incarnation())) {
                 times[known++] = estimateTime(latest);
             }
         }
@@ -130,15 +143,15 @@ final class ClusterWallClock {
     }
 
     void tick(long now) {
-        long silenceMillis = core.consensus.millisSinceLeaderContact(now);
+        long silenceMillis = consensus.millisSinceLeaderContact(now);
         if (silenceMillis < 0 || silenceMillis >= MAX_LEADER_SILENCE_MILLIS || !isInitialized()) {
             return;
         }
-        long time = core.consensus.clusterTime();
+        long time = consensus.clusterTime();
         // The leader's clock has advanced since its last message.
-        long clusterWallMillis = time + core.state().wallClockOffset() + silenceMillis;
+        long clusterWallMillis = time + state.get().wallClockOffset() + silenceMillis;
         long wallAhead = stableOffset(wallMillis() - clusterWallMillis);
-        ClockCheckpoint note = new ClockCheckpoint(core.consensus.term(), time, wallAhead, isSupportedByAll());
+        ClockCheckpoint note = new ClockCheckpoint(consensus.term(), time, wallAhead, isSupportedByAll());
         latest = note;
         if (!writing && shouldPersist(note, now)) {
             lastWritten = new WrittenRecord(note, now);
@@ -152,7 +165,7 @@ final class ClusterWallClock {
      * from messages, so any two ticks suffice; otherwise a slow disk would hide a real clock step from it.
      */
     private long stableOffset(long wallAhead) {
-        boolean fresh = !core.stalls.recentlyStalled() || core.consensus.role() == RaftRole.LEADER;
+        boolean fresh = !stalls.recentlyStalled() || consensus.role() == RaftRole.LEADER;
         boolean steady = fresh && Math.abs(wallAhead - lastOffset) <= CLOCK_STEP_MILLIS;
         lastOffset = wallAhead;
         return steady || latest == null ? wallAhead : latest.wallAhead();
@@ -160,15 +173,15 @@ final class ClusterWallClock {
 
     /** Whether this member has applied the entry in which its leader set the cluster wall clock. */
     private boolean isInitialized() {
-        return core.consensus.role() == RaftRole.LEADER
-                ? core.ready() && !core.consensus.isNoOpDue()
-                : core.log.termAt(core.state().appliedIndex()) == core.consensus.term();
+        return consensus.role() == RaftRole.LEADER
+                ? state.isReadyToLead() && !consensus.isNoOpDue()
+                : log.termAt(state.get().appliedIndex()) == consensus.term();
     }
 
     private boolean shouldPersist(ClockCheckpoint note, long now) {
         return lastWritten == null
                 || corrects(note, lastWritten.note())
-                || (core.state().nextDue() < Long.MAX_VALUE && now - lastWritten.at() >= PERSIST_INTERVAL_NANOS);
+                || (state.get().nextDue() < Long.MAX_VALUE && now - lastWritten.at() >= PERSIST_INTERVAL_NANOS);
     }
 
     private static boolean corrects(ClockCheckpoint note, ClockCheckpoint older) {
@@ -179,12 +192,12 @@ final class ClusterWallClock {
         boolean durable = lastDurable == null || corrects(note, lastDurable);
         lastDurable = durable ? note : lastDurable;
         writing = true;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             try {
                 if (durable) {
-                    core.log.saveClockDurably(note);
+                    log.saveClockDurably(note);
                 } else {
-                    core.log.saveClock(note);
+                    log.saveClock(note);
                 }
             } finally {
                 writing = false;
@@ -197,10 +210,10 @@ final class ClusterWallClock {
         // A first run may stop before its next tick, and without a record its downtime would not count.
         if (latest == null) {
             writing = true; // suppresses the background write; the record is written below
-            tick(core.now());
+            tick(stalls.latest().nanos());
         }
         if (latest != null) {
-            core.log.saveClockDurably(latest);
+            log.saveClockDurably(latest);
         }
     }
 }

@@ -28,7 +28,7 @@ class CoreSessionHost implements SessionHost {
 
     @Override
     public boolean hasReplayedLog() {
-        return core.applier.hasReplayedLog();
+        return core.state.hasReplayedLog();
     }
 
     @Override

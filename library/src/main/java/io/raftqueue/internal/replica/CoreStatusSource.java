@@ -9,7 +9,9 @@ import io.raftqueue.internal.consensus.FollowerStatus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.ClusterIdentity;
 import io.raftqueue.internal.membership.LocalNode;
+import io.raftqueue.internal.membership.PeerHealth;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
@@ -41,32 +43,36 @@ final class CoreStatusSource implements StatusSource {
     public ReplicaView view(long now) {
         Consensus consensus = core.consensus;
         SegmentedLog log = core.log;
+        ClusterIdentity cluster = core.membership.cluster();
+        PeerHealth health = core.membership.health();
         return new ReplicaView(
-                ReplicaCore.role(consensus.role()),
-                consensus.term(),
-                consensus.leader(),
-                core.consensus.commitIndex(),
-                core.state().appliedIndex(),
-                log.lastIndex(),
-                log.termAt(log.lastIndex()),
-                core.membership.cluster().id(),
-                consensus.configuration(),
-                consensus.configurationIndex(),
-                core.ready(),
-                core.membership.cluster().awaitsOlderCluster(),
-                consensus.millisSinceLeaderContact(now),
-                consensus.knownCommitIndex(),
-                stuckMillis(now),
-                core.session.pending(),
-                core.membership.health().storageFull(consensus.configuration(), consensus.leader(), now),
-                core.membership.health().nearlyFull(consensus.configuration(), now),
-                consensus.isDiskFull(),
-                core.membership.joinProblem(),
-                core.membership.cluster().leaving(),
-                core.membership.cluster().removed(),
-                members(now),
-                core.transfers.sending(),
-                core.transfers.sentBytes());
+                new ReplicaView.Leadership(
+                        ReplicaCore.role(consensus.role()),
+                        consensus.term(),
+                        consensus.leader(),
+                        core.ready(),
+                        consensus.millisSinceLeaderContact(now),
+                        stuckMillis(now)),
+                new ReplicaView.Log(
+                        core.state().appliedIndex(),
+                        consensus.commitIndex(),
+                        consensus.knownCommitIndex(),
+                        log.lastIndex(),
+                        log.termAt(log.lastIndex())),
+                new ReplicaView.Cluster(
+                        cluster.id(),
+                        consensus.configuration(),
+                        consensus.configurationIndex(),
+                        members(now),
+                        core.membership.joinProblem(),
+                        cluster.awaitsOlderCluster(),
+                        cluster.leaving(),
+                        cluster.removed()),
+                new ReplicaView.Disks(
+                        health.storageFull(consensus.configuration(), consensus.leader(), now),
+                        health.nearlyFull(consensus.configuration(), now),
+                        consensus.isDiskFull()),
+                new ReplicaView.Activity(core.session.pending(), core.transfers.sending(), core.transfers.sentBytes()));
     }
 
     /** Returns how long this leader has had uncommitted entries without committing any. */
@@ -179,6 +185,6 @@ final class CoreStatusSource implements StatusSource {
 
     @Override
     public LatencyHistogram fsyncLatency() {
-        return core.fsyncLatency;
+        return core.sync.latency;
     }
 }

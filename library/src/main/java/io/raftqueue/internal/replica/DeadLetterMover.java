@@ -4,6 +4,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.DeadLetterMoves;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -22,14 +23,18 @@ final class DeadLetterMover {
     private static final int MAX_MESSAGES = 1_000;
     private static final long MAX_BYTES = 1 << 20;
 
-    private final ReplicaCore core;
+    private final SegmentedLog log;
+    private final CurrentState state;
+    private final LeaderDiskSpace diskSpace;
     private final OwnCommand moving;
     private String lastQueue = "";
     private long checkedAt;
 
-    DeadLetterMover(ReplicaCore core) {
-        this.core = core;
-        this.moving = new OwnCommand(core);
+    DeadLetterMover(SegmentedLog log, CurrentState state, LeaderDiskSpace diskSpace, OwnCommand moving) {
+        this.log = log;
+        this.state = state;
+        this.diskSpace = diskSpace;
+        this.moving = moving;
     }
 
     /** Called on a leader that is ready. */
@@ -38,8 +43,8 @@ final class DeadLetterMover {
             return;
         }
         checkedAt = now;
-        DeadLetterMoves.Candidates found = core.state().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
-        if (found != null && moving.mayWriteBodies(now)) { // a move writes the bodies again
+        DeadLetterMoves.Candidates found = state.get().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
+        if (found != null && diskSpace.mayWriteBodies(now)) { // a move writes the bodies again
             lastQueue = found.queue();
             moving.prepareAndSubmit(() -> read(found));
         }
@@ -49,8 +54,8 @@ final class DeadLetterMover {
         List<Rewritten> moved = new ArrayList<>();
         long bytes = 0;
         for (StoredMessage message : found.messages()) {
-            byte[] body = core.log.body(message.bodyQueue(), message.body());
-            byte[] error = message.errorQueue() == 0 ? null : core.log.body(message.errorQueue(), message.errorBody());
+            byte[] body = log.body(message.bodyQueue(), message.body());
+            byte[] error = message.errorQueue() == 0 ? null : log.body(message.errorQueue(), message.errorBody());
             if (body == null || (error == null && message.errorQueue() != 0) || bytes >= MAX_BYTES) {
                 break; // if it changed meanwhile, the next round sees its new state
             }

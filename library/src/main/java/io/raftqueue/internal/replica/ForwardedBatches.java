@@ -2,7 +2,10 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.replica.call.DiskCapacityFallback;
@@ -12,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Appends forwarded batches on the leader: in order for each member, and once per term. An out-of-order batch is
@@ -27,7 +32,13 @@ final class ForwardedBatches {
 
     private record LastProposed(long epoch, long serial) {}
 
-    private final ReplicaCore core;
+    private final Environment env;
+    private final SegmentedLog log;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final CurrentState state;
+    private final LongSupplier sampledTime;
+    private final Consumer<ForwardRejected> onOwnRejected;
     /** The size limit for queued batches, and for uncommitted entries. */
     private final long maxBytes;
     /** The queued batches, oldest first. Members may resend them meanwhile. */
@@ -38,9 +49,21 @@ final class ForwardedBatches {
     private int oversizedBytes;
     private long lastRemoteIndex;
 
-    ForwardedBatches(ReplicaCore core) {
-        this.core = core;
-        this.maxBytes = core.env.heap().limits().forwardedBatches();
+    ForwardedBatches(
+            Environment env,
+            Consensus consensus,
+            Membership membership,
+            CurrentState state,
+            LongSupplier sampledTime,
+            Consumer<ForwardRejected> onOwnRejected) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.membership = membership;
+        this.state = state;
+        this.sampledTime = sampledTime;
+        this.onOwnRejected = onOwnRejected;
+        this.maxBytes = env.heap().limits().forwardedBatches();
     }
 
     /**
@@ -65,7 +88,7 @@ final class ForwardedBatches {
     void onForward(UUID member, Forward batch) {
         if (queued.isEmpty() && canAppend()) {
             append(member, batch);
-        } else if (core.consensus.role() == RaftRole.LEADER
+        } else if (consensus.role() == RaftRole.LEADER
                 && queued.size() < MAX_QUEUED
                 && (queued.isEmpty() || queuedBytes + batch.batch().length <= maxBytes)
                 && queued.putIfAbsent(new BatchId(member, batch.epoch(), batch.serial()), batch) == null) {
@@ -78,10 +101,10 @@ final class ForwardedBatches {
      * entries are within the limit.
      */
     private boolean canAppend() {
-        return core.ready()
-                && !core.membership.cluster().awaitsOlderCluster()
-                && core.consensus.uncommittedBytes() <= maxBytes
-                && core.log.hasSpaceFor(0);
+        return state.isReadyToLead()
+                && !membership.cluster().awaitsOlderCluster()
+                && consensus.uncommittedBytes() <= maxBytes
+                && log.hasSpaceFor(0);
     }
 
     /** Appends as many queued batches as the leader can accept now. */
@@ -102,7 +125,7 @@ final class ForwardedBatches {
     }
 
     private void append(UUID member, Forward forward) {
-        if (core.consensus.member(member) == null) {
+        if (consensus.member(member) == null) {
             return; // the state would ignore its batches; it resends them if it rejoins
         }
         long epoch = forward.epoch();
@@ -110,31 +133,31 @@ final class ForwardedBatches {
         if (last != null && last.epoch() > epoch) {
             // Either a late batch from an earlier run, or the member's directory was restored from a backup and its
             // epoch is stale. In that case the member learns from its own log that it needs a newer epoch.
-            core.consensus.propose(forward.batch(), core.now());
+            consensus.propose(forward.batch(), sampledTime.getAsLong());
             return;
         }
         long lastSerial = last != null && last.epoch() == epoch
                 ? last.serial()
-                : core.state().lastSerial(member, epoch);
+                : state.get().lastSerial(member, epoch);
         if (forward.serial() <= lastSerial) {
             return; // appended already: the member sees it in its own log
         }
         if (forward.serial() > lastSerial + 1) {
             var rejection = new ForwardRejected(epoch, lastSerial + 1);
-            if (member.equals(core.env.self().incarnation())) {
-                core.env.raftThread().accept(() -> core.session.onRejected(rejection, core.now()));
+            if (member.equals(env.self().incarnation())) {
+                env.raftThread().accept(() -> onOwnRejected.accept(rejection));
             } else {
-                core.membership.send(member, rejection);
+                membership.send(member, rejection);
             }
             return;
         }
-        boolean fits = core.log.hasSpaceFor(forward.batch().length);
+        boolean fits = log.hasSpaceFor(forward.batch().length);
         oversizedBytes = fits ? oversizedBytes : forward.batch().length;
         byte[] batch = fits ? forward.batch() : DiskCapacityFallback.withoutMessages(forward.batch());
-        long index = core.consensus.propose(batch, core.now());
+        long index = consensus.propose(batch, sampledTime.getAsLong());
         if (index > 0) { // otherwise the leader is not accepting proposals, and the member will resend
             proposed.put(member, new LastProposed(epoch, forward.serial()));
-            lastRemoteIndex = member.equals(core.env.self().incarnation()) ? lastRemoteIndex : index;
+            lastRemoteIndex = member.equals(env.self().incarnation()) ? lastRemoteIndex : index;
         }
     }
 

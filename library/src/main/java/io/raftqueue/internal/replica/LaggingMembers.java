@@ -1,9 +1,11 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.FollowerStatus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.membership.PeerHealth;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -20,28 +22,37 @@ final class LaggingMembers {
         long last;
     }
 
+    private final UUID self;
+    private final Consensus consensus;
+    private final PeerHealth health;
     private final Map<UUID, Progress> progressByMember = new HashMap<>();
+
+    LaggingMembers(UUID self, Consensus consensus, PeerHealth health) {
+        this.self = self;
+        this.consensus = consensus;
+        this.health = health;
+    }
 
     /**
      * Returns the last index that every member is known to have. The log retains that entry, because the leader sends
      * its term with the next one.
      */
-    long minReplicatedIndex(ReplicaCore core, long now) {
-        Configuration configuration = core.consensus.configuration();
+    long minReplicatedIndex(long now) {
+        Configuration configuration = consensus.configuration();
         if (configuration == null) {
             return Long.MAX_VALUE;
         }
-        boolean isLeader = core.consensus.role() == RaftRole.LEADER;
-        Map<UUID, Long> matches = core.consensus.followers(now).stream()
+        boolean isLeader = consensus.role() == RaftRole.LEADER;
+        Map<UUID, Long> matches = consensus.followers(now).stream()
                 .collect(Collectors.toMap(f -> f.member().incarnation(), FollowerStatus::match));
         long from = Long.MAX_VALUE;
         for (Member member : configuration.members()) {
             UUID id = member.incarnation();
-            if (!id.equals(core.env.self().incarnation())) {
+            if (!id.equals(self)) {
                 Progress progress = progressByMember.computeIfAbsent(id, unknown -> new Progress());
-                if (core.membership.health().isUp(id, now)) {
+                if (health.isUp(id, now)) {
                     progress.before = progress.last;
-                    progress.last = core.consensus.commitIndex();
+                    progress.last = consensus.commitIndex();
                 }
                 long held = isLeader ? matches.getOrDefault(id, 0L) : progress.before;
                 from = Math.min(from, held);

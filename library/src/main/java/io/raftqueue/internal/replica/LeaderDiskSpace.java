@@ -1,5 +1,8 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.Membership;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,29 +14,44 @@ final class LeaderDiskSpace {
     /** Time for the others to report their disk space, and for the log to free some. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private final ReplicaCore core;
+    private final SegmentedLog log;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final DiskWatch disk;
+    private final ForwardedBatches forwarded;
     private boolean outOfSpace;
     private long since;
 
-    LeaderDiskSpace(ReplicaCore core) {
-        this.core = core;
+    LeaderDiskSpace(
+            SegmentedLog log, Consensus consensus, Membership membership, DiskWatch disk, ForwardedBatches forwarded) {
+        this.log = log;
+        this.consensus = consensus;
+        this.membership = membership;
+        this.disk = disk;
+        this.forwarded = forwarded;
     }
 
     void tick(long now) {
-        boolean full = core.consensus.serving() && isOutOfSpace();
+        boolean full = consensus.serving() && isOutOfSpace();
         if (!full || !outOfSpace) {
             outOfSpace = full;
             since = now;
         } else if (now - since >= GRACE_NANOS) {
             since = now;
-            core.membership
+            membership
                     .reachability()
-                    .transferLeadership(follower -> !core.membership.health().isDiskFull(follower, now), now);
+                    .transferLeadership(follower -> !membership.health().isDiskFull(follower, now), now);
         }
     }
 
+    /** Whether the leader and a majority have the disk space that a send would need. */
+    boolean mayWriteBodies(long now) {
+        return !disk.stats().belowWatermark()
+                && !membership.health().storageFull(consensus.configuration(), consensus.leader(), now);
+    }
+
     private boolean isOutOfSpace() {
-        int next = core.forwarded.bytesNeeded();
-        return core.disk.stats().belowWatermark() || (next > 0 && !core.log.hasSpaceFor(next));
+        int next = forwarded.bytesNeeded();
+        return disk.stats().belowWatermark() || (next > 0 && !log.hasSpaceFor(next));
     }
 }

@@ -20,7 +20,8 @@ final class LeaderMaintenance {
      */
     private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final ReplicaCore core;
+    private final CurrentState state;
+    private final ClusterWallClock wallClock;
     private final OwnCommand expiring;
     private final LogCleaner cleaner;
     private final DeadLetterMover deadLetters;
@@ -30,35 +31,42 @@ final class LeaderMaintenance {
     private long movedTo = -1;
     private long movedAt;
 
-    LeaderMaintenance(ReplicaCore core) {
-        this.core = core;
-        this.expiring = new OwnCommand(core);
-        this.cleaner = new LogCleaner(core);
-        this.deadLetters = new DeadLetterMover(core);
-        this.redrives = new RedriveDriver(core);
+    LeaderMaintenance(
+            CurrentState state,
+            ClusterWallClock wallClock,
+            OwnCommand expiring,
+            LogCleaner cleaner,
+            DeadLetterMover deadLetters,
+            RedriveDriver redrives) {
+        this.state = state;
+        this.wallClock = wallClock;
+        this.expiring = expiring;
+        this.cleaner = cleaner;
+        this.deadLetters = deadLetters;
+        this.redrives = redrives;
     }
 
     /** Called when a leader's first entry has advanced the clock by the time that passed without a leader. */
     void onWallClockAdvanced(long now) {
-        movedTo = core.state().time();
+        movedTo = state.get().time();
         movedAt = now;
     }
 
     /** Whether expirations that were due at that point are still pending, so that a read would be stale. */
     boolean isCatchingUp(long now) {
-        return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && core.state().findDueQueue(movedTo) != null;
+        return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && state.get().findDueQueue(movedTo) != null;
     }
 
     void tick(long now) {
-        if (!core.ready()) {
+        if (!state.isReadyToLead()) {
             return;
         }
         // One entry expires a limited number of messages; the next entry follows immediately.
         // A rate limit cannot wait for the interval either, or its queue would stay below the rate.
-        boolean more = findDueQueue(core.state().time()) != null || core.state().awaitsRefill(core.wallClock.millis());
+        boolean more = findDueQueue(state.get().time()) != null || state.get().awaitsRefill(wallClock.millis());
         if (expiring.isDone() && (more || now - expiredAt >= EXPIRY_INTERVAL_NANOS)) {
             expiredAt = now;
-            String queue = findDueQueue(core.wallClock.millis());
+            String queue = findDueQueue(wallClock.millis());
             if (queue != null) {
                 expiring.submit(new PassTime(queue), now);
             }
@@ -69,7 +77,7 @@ final class LeaderMaintenance {
     }
 
     private @Nullable String findDueQueue(long time) {
-        String queue = core.state().findDueQueue(time);
-        return queue != null ? queue : core.state().findQueueWithExpiredKeys(time);
+        String queue = state.get().findDueQueue(time);
+        return queue != null ? queue : state.get().findQueueWithExpiredKeys(time);
     }
 }

@@ -5,6 +5,7 @@ import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Rewrite;
 import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,9 @@ final class LogCleaner {
     private static final int MAX_REWRITE_MESSAGES = 1_000;
     private static final long MAX_REWRITE_BYTES = 1 << 20;
 
-    private final ReplicaCore core;
+    private final SegmentedLog log;
+    private final CurrentState state;
+    private final DiskWatch disk;
     private final OwnCommand rewriting;
 
     /** When the latest search was made or the latest rewrite ended. */
@@ -38,9 +41,11 @@ final class LogCleaner {
     private long pauseNanos = IDLE_NANOS;
     private boolean running;
 
-    LogCleaner(ReplicaCore core) {
-        this.core = core;
-        this.rewriting = new OwnCommand(core);
+    LogCleaner(SegmentedLog log, CurrentState state, DiskWatch disk, OwnCommand rewriting) {
+        this.log = log;
+        this.state = state;
+        this.disk = disk;
+        this.rewriting = rewriting;
     }
 
     /** Called on a leader that is ready. */
@@ -48,7 +53,7 @@ final class LogCleaner {
         if (!rewriting.isDone()) {
             return;
         }
-        boolean nearlyFull = core.disk.stats().belowWatermark();
+        boolean nearlyFull = disk.stats().belowWatermark();
         if (running) {
             running = false;
             pauseNanos = rewriting.hasFailed() ? IDLE_NANOS : nearlyFull ? 0 : Math.min(IDLE_NANOS, now - since);
@@ -60,8 +65,8 @@ final class LogCleaner {
         since = now;
         pauseNanos = IDLE_NANOS;
         long limit = nearlyFull ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
-        PinningBodies old = core.state()
-                .findPinningBodies(Math.min(limit, core.log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
+        PinningBodies old =
+                state.get().findPinningBodies(Math.min(limit, log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
         if (old != null) {
             running = true;
             rewriting.prepareAndSubmit(() -> read(old));
@@ -72,7 +77,7 @@ final class LogCleaner {
         List<Rewritten> rewritten = new ArrayList<>();
         long bytes = 0;
         for (StoredMessage message : old.bodies()) {
-            byte[] body = core.log.body(message.bodyQueue(), message.body());
+            byte[] body = log.body(message.bodyQueue(), message.body());
             if (body != null) { // else it was removed meanwhile
                 rewritten.add(
                         new Rewritten(message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));

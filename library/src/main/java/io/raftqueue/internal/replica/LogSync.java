@@ -1,8 +1,11 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.replica.status.LatencyHistogram;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Calls fsync on the log, one call at a time; each call covers everything appended during the previous one (group
@@ -12,16 +15,22 @@ import java.util.concurrent.TimeUnit;
 final class LogSync {
     private static final long NO_SPACE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private final ReplicaCore core;
+    final LatencyHistogram latency = new LatencyHistogram();
+
+    private final Environment env;
     private final SegmentedLog log;
+    private final Consensus consensus;
+    private final LongSupplier sampledTime;
     private volatile boolean inFlight;
     private volatile boolean awaited;
     /** When fsync last failed for lack of space, or 0. It is retried after a pause. */
     private volatile long noSpaceAt;
 
-    LogSync(ReplicaCore core) {
-        this.core = core;
-        this.log = core.log;
+    LogSync(Environment env, Consensus consensus, LongSupplier sampledTime) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.sampledTime = sampledTime;
     }
 
     /**
@@ -36,11 +45,11 @@ final class LogSync {
         }
         if (othersSuffice) {
             inFlight = true;
-            core.env.fsyncs().execute(() -> {
+            env.fsyncs().execute(() -> {
                 fsync();
                 inFlight = false;
                 if (awaited) {
-                    core.env.inlineBatch().accept(this::onDurable);
+                    env.inlineBatch().accept(this::onDurable);
                 }
             });
         } else {
@@ -59,27 +68,27 @@ final class LogSync {
         awaited = isAwaited;
         boolean completed = log.durableIndex() > known || (!inFlight && log.durableIndex() < log.lastIndex());
         if (isAwaited && completed && !isBackingOff()) { // the fsync completed before it could see the flag
-            core.env.raftThread().accept(this::onDurable);
+            env.raftThread().accept(this::onDurable);
         }
     }
 
     private boolean isBackingOff() {
-        return noSpaceAt != 0 && core.env.nanoTime().getAsLong() - noSpaceAt < NO_SPACE_BACKOFF_NANOS;
+        return noSpaceAt != 0 && env.nanoTime().getAsLong() - noSpaceAt < NO_SPACE_BACKOFF_NANOS;
     }
 
     /** Calls fsync. Any failure except a full disk is fatal for the log, and so for the node. */
     private void fsync() {
-        core.fsyncLatency.begin(core.env.nanoTime().getAsLong());
+        latency.begin(env.nanoTime().getAsLong());
         try {
             log.sync();
             noSpaceAt = 0;
         } catch (NoSpaceException full) {
-            noSpaceAt = core.env.nanoTime().getAsLong() | 1;
+            noSpaceAt = env.nanoTime().getAsLong() | 1;
         }
-        core.fsyncLatency.end(core.env.nanoTime().getAsLong());
+        latency.end(env.nanoTime().getAsLong());
     }
 
     private void onDurable() {
-        core.consensus.durableAdvanced(core.now());
+        consensus.durableAdvanced(sampledTime.getAsLong());
     }
 }

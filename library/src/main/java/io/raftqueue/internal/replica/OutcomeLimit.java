@@ -2,6 +2,9 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.queue.OutcomeBudget;
+import io.raftqueue.internal.replica.call.ClientSession;
+import io.raftqueue.internal.replica.call.HeapCapacity;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,25 +14,31 @@ import java.util.concurrent.TimeUnit;
 final class OutcomeLimit {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final ReplicaCore core;
+    private final UUID self;
+    private final CurrentState state;
+    private final HeapCapacity heap;
+    private final ClientSession session;
     private final OwnCommand recording;
     private long checkedAt;
 
-    OutcomeLimit(ReplicaCore core) {
-        this.core = core;
-        this.recording = new OwnCommand(core);
+    OutcomeLimit(UUID self, CurrentState state, HeapCapacity heap, ClientSession session, OwnCommand recording) {
+        this.self = self;
+        this.state = state;
+        this.heap = heap;
+        this.session = session;
+        this.recording = recording;
     }
 
     void tick(long now) {
-        OutcomeBudget budget = core.state().outcomeBudget();
+        OutcomeBudget budget = state.get().outcomeBudget();
         String queue = budget.largestQueue();
         boolean due = checkedAt == 0 || now - checkedAt >= INTERVAL_NANOS;
-        if (queue == null || !due || !recording.isDone() || !core.applier.hasReplayedLog() || !core.session.canSend()) {
+        if (queue == null || !due || !recording.isDone() || !state.hasReplayedLog() || !session.canSend()) {
             return;
         }
         checkedAt = now;
-        long limit = core.heap.outcomeLimit(budget.countedBytes());
-        if (limit != budget.limits().getOrDefault(core.self(), 0L)) {
+        long limit = heap.outcomeLimit(budget.countedBytes());
+        if (limit != budget.limits().getOrDefault(self, 0L)) {
             recording.submit(new LimitOutcomes(queue, limit), now);
         }
     }

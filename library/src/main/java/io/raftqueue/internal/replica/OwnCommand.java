@@ -1,10 +1,13 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,11 +18,17 @@ import org.jspecify.annotations.Nullable;
 final class OwnCommand {
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final ReplicaCore core;
+    private final Environment env;
+    private final OpenCalls calls;
+    private final ClientSession session;
+    private final LongSupplier sampledTime;
     private CompletableFuture<Result> latest = CompletableFuture.completedFuture(new Result.Done());
 
-    OwnCommand(ReplicaCore core) {
-        this.core = core;
+    OwnCommand(Environment env, OpenCalls calls, ClientSession session, LongSupplier sampledTime) {
+        this.env = env;
+        this.calls = calls;
+        this.session = session;
+        this.sampledTime = sampledTime;
     }
 
     boolean isDone() {
@@ -28,12 +37,6 @@ final class OwnCommand {
 
     boolean hasFailed() {
         return latest.isCompletedExceptionally();
-    }
-
-    /** Whether the leader and a majority have the disk space that a send would need. */
-    boolean mayWriteBodies(long now) {
-        return !core.disk.stats().belowWatermark()
-                && !core.membership.health().storageFull(core.consensus.configuration(), core.consensus.leader(), now);
     }
 
     void submit(Command command, long now) {
@@ -47,14 +50,14 @@ final class OwnCommand {
     void prepareAndSubmit(Supplier<@Nullable Command> prepare) {
         CompletableFuture<Result> done = new CompletableFuture<>();
         latest = done;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             try {
                 Command command = prepare.get();
-                core.env.raftThread().accept(() -> {
+                env.raftThread().accept(() -> {
                     if (command == null) {
                         done.complete(new Result.Done());
                     } else {
-                        submit(command, done, core.now());
+                        submit(command, done, sampledTime.getAsLong());
                     }
                 });
             } catch (RuntimeException | Error e) { // for example, out of memory
@@ -66,8 +69,8 @@ final class OwnCommand {
 
     private void submit(Command command, CompletableFuture<Result> done, long now) {
         Submission call = new Submission(command, done, late -> {}, now + DEADLINE_NANOS, now);
-        if (core.calls.admit(call)) {
-            core.session.add(call);
+        if (calls.admit(call)) {
+            session.add(call);
         }
     }
 }

@@ -4,7 +4,9 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.RedriveStep.Shortage;
+import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.RedrivePage;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,11 @@ final class RedriveDriver {
     /** A step that took longer was waiting, as for a snapshot, rather than working. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final ReplicaCore core;
+    private final SegmentedLog log;
+    private final CurrentState state;
+    private final HeapCapacity heap;
+    private final LeaderDiskSpace diskSpace;
+    private final ClusterWallClock wallClock;
     private final OwnCommand step;
     private boolean stepping;
 
@@ -33,9 +39,19 @@ final class RedriveDriver {
     private long pauseNanos;
     private long turn;
 
-    RedriveDriver(ReplicaCore core) {
-        this.core = core;
-        this.step = new OwnCommand(core);
+    RedriveDriver(
+            SegmentedLog log,
+            CurrentState state,
+            HeapCapacity heap,
+            LeaderDiskSpace diskSpace,
+            ClusterWallClock wallClock,
+            OwnCommand step) {
+        this.log = log;
+        this.state = state;
+        this.heap = heap;
+        this.diskSpace = diskSpace;
+        this.wallClock = wallClock;
+        this.step = step;
     }
 
     /** Called on a leader that is ready. */
@@ -50,7 +66,7 @@ final class RedriveDriver {
         } else if (pauseNanos == 0 || now - since >= pauseNanos) {
             pauseNanos = MIN_PAUSE_NANOS;
             since = now;
-            RedrivePage page = core.state().findRedrivePage(turn++, core.wallClock.millis(), PAGE_SIZE);
+            RedrivePage page = state.get().findRedrivePage(turn++, wallClock.millis(), PAGE_SIZE);
             if (page != null) {
                 advance(page, now);
             }
@@ -73,14 +89,14 @@ final class RedriveDriver {
     private Shortage shortage(RedrivePage page, long now) {
         if (!page.mayMove()) {
             return Shortage.NONE;
-        } else if (!step.mayWriteBodies(now)) {
+        } else if (!diskSpace.mayWriteBodies(now)) {
             return Shortage.DISK;
         }
-        return page.growingTargets().stream().anyMatch(core.heap::refusesSends) ? Shortage.HEAP : Shortage.NONE;
+        return page.growingTargets().stream().anyMatch(heap::refusesSends) ? Shortage.HEAP : Shortage.NONE;
     }
 
     private @Nullable MessageBody read(long bodyQueue, long body) {
-        byte[] bytes = core.log.body(bodyQueue, body);
+        byte[] bytes = log.body(bodyQueue, body);
         return bytes == null ? null : MessageCodec.decode(bytes);
     }
 }

@@ -1,12 +1,13 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.NoLeaderException;
 import io.raftqueue.Role;
-import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.OpenCalls;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.ConsensusListener;
+import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
@@ -22,15 +23,13 @@ import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.LinearizableReads;
 import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -40,43 +39,46 @@ import org.jspecify.annotations.Nullable;
  * commands and {@link #tick}s, then calls {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies
  * and responds.
  *
+ * <p>This class creates the parts, gives each the others that it needs, and routes events between them.
+ *
  * <p>Any exception from this class is fatal: the caller must mark the node as failed before it sends or completes
  * anything else.
  */
-final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchProcessor, PeerInbox {
+final class ReplicaCore implements ConsensusListener, Applier.Listener, Membership.Replica, BatchProcessor, PeerInbox {
 
+    private static final long RECENT_MILLIS = 1_000;
+
+    // The adapters to the other packages use these parts: ReplicaFacade, CoreSessionHost and CoreStatusSource.
     final Environment env;
     final SegmentedLog log;
     final StallDetector stalls;
+    final Consensus consensus;
+    final Membership membership;
+    final CurrentState state;
+    final StateWatcher stateWatcher;
+    final StateImages images;
+    final TakeLedger takes;
     final HeapCapacity heap;
-    final StateImages images = new StateImages(this);
+    final DiskWatch disk;
+    final ClusterWallClock wallClock;
     final OpenCalls calls;
     final ClientSession session;
     final LinearizableReads reads;
     final ForwardedBatches forwarded;
-    final SnapshotTransfers transfers;
-    final SnapshotSchedule snapshots;
-    final DiskWatch disk;
-    final LeaderDiskSpace diskSpace;
     final LogSync sync;
-    final LatencyHistogram fsyncLatency = new LatencyHistogram();
+    final SnapshotSchedule snapshots;
+    final SnapshotTransfers transfers;
     final LatencyHistogram commitLatency = new LatencyHistogram();
-    final TakeLedger takes;
-    final HeaderSizes headerSizes;
-    final StateWatcher stateWatcher;
     final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
-    final Applier applier;
-    final Consensus consensus;
-    final Membership membership;
-    final ClusterWallClock wallClock = new ClusterWallClock(this);
-    private final ClockSteps clockSteps = new ClockSteps(this);
-    final RestoreMarker restoreMarker;
-    final LeaderMaintenance deliveries = new LeaderMaintenance(this);
-    private final OutcomeLimit outcomeLimit = new OutcomeLimit(this);
-    private long readyFrom;
+    private final Applier applier;
+    private final AppliedResults results;
+    private final RestoreMarker restoreMarker;
+    private final ClockSteps clockSteps;
+    private final LeaderDiskSpace diskSpace;
+    private final LeaderMaintenance maintenance;
+    private final OutcomeLimit outcomeLimit;
     private boolean leaderChanged;
-    private final List<Member> needSnapshot = new ArrayList<>();
     private long now;
 
     ReplicaCore(Environment env) {
@@ -89,26 +91,49 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
                 env.self().identity().epoch(), env.uuids().get().hashCode());
         this.takes = new TakeLedger(log::body, env.background());
         this.stateWatcher = new StateWatcher(log, env.events(), takes);
-        this.headerSizes = stateWatcher.headerSizes;
-        this.applier = new Applier(this);
         this.consensus = new Consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
         this.heap = new HeapCapacity(env.heap(), env.nanoTime());
         this.calls = new OpenCalls(env.self().name(), heap.inFlight());
         this.session = new CoreSessionHost(this).newSession(epoch);
+        this.state = new CurrentState(consensus, log);
+        this.images = new StateImages(env, state, heap);
+        this.disk = new DiskWatch(log, env.background());
+        this.wallClock = new ClusterWallClock(env, consensus, membership, state, stalls);
+        this.forwarded = new ForwardedBatches(env, consensus, membership, state, this::now, this::onRejected);
+        this.sync = new LogSync(env, consensus, this::now);
+        this.applier = new Applier(log, consensus, state, images, stateWatcher, this);
+        this.snapshots = new SnapshotSchedule(
+                env,
+                consensus,
+                state,
+                disk,
+                images,
+                new LaggingMembers(self, consensus, membership.health()),
+                this::now);
+        this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
+        this.transfers = new SnapshotTransfers(env, consensus, membership, this::onSnapshotInstalled, epoch << 16);
+        this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
+        this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, forwarded);
+        this.clockSteps = new ClockSteps(env.self().name(), consensus, state, wallClock, newOwnCommand());
+        this.outcomeLimit = new OutcomeLimit(self, state, heap, session, newOwnCommand());
+        this.maintenance = new LeaderMaintenance(
+                state,
+                wallClock,
+                newOwnCommand(),
+                new LogCleaner(log, state, disk, newOwnCommand()),
+                new DeadLetterMover(log, state, diskSpace, newOwnCommand()),
+                new RedriveDriver(log, state, heap, diskSpace, wallClock, newOwnCommand()));
         this.reads = new LinearizableReads(
                 id -> consensus.readIndex(id, now),
                 consensus::cancelRead,
-                () -> deliveries.isCatchingUp(now),
+                () -> maintenance.isCatchingUp(now),
                 env.completions());
-        this.forwarded = new ForwardedBatches(this);
-        this.transfers = new SnapshotTransfers(this, epoch << 16);
-        this.sync = new LogSync(this);
-        this.disk = new DiskWatch(log, env.background());
-        this.diskSpace = new LeaderDiskSpace(this);
-        this.snapshots = new SnapshotSchedule(this);
-        this.restoreMarker = new RestoreMarker(this);
+    }
+
+    private OwnCommand newOwnCommand() {
+        return new OwnCommand(env, calls, session, this::now);
     }
 
     private void send(io.raftqueue.internal.consensus.Envelope envelope, @Nullable Member to) {
@@ -131,7 +156,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         membership.tick(now);
     }
 
-    static SnapshotPoint pointOf(StoredSnapshot snapshot) {
+    private static SnapshotPoint pointOf(StoredSnapshot snapshot) {
         Configuration configuration = InternalEntryCodec.decode(snapshot.configuration());
         if (configuration == null) {
             throw new IllegalStateException("the snapshot at index " + snapshot.index() + " has no members");
@@ -204,7 +229,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         failCallsIfRemoved();
         wallClock.tick(now);
         clockSteps.tick(now);
-        deliveries.tick(now);
+        maintenance.tick(now);
         outcomeLimit.tick(now);
         transfers.tick(now);
         snapshots.tick(now);
@@ -215,15 +240,9 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     private void failCallsIfRemoved() {
         if (membership.cluster().removed()) {
-            session.failWaiting(this::removedException);
-            reads.close(this::removedException);
+            session.failWaiting(membership::removedException);
+            reads.close(membership::removedException);
         }
-    }
-
-    /** Returns the exception for calls to this member after its removal. */
-    NoLeaderException removedException() {
-        return Membership.removedException(
-                env.self().name(), Objects.requireNonNull(consensus.configuration()), consensus.leader());
     }
 
     /** Processes everything that was passed in since the last call. */
@@ -246,10 +265,10 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
-        if (applier.hasReplayedLog()) {
+        if (state.hasReplayedLog()) {
             membership.formatLevels().onReplayed();
         }
-        headerSizes.setLevel(state().level());
+        stateWatcher.headerSizes.setLevel(state().level());
         env.events().batchEnded(now);
     }
 
@@ -266,20 +285,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
             session.leaderChanged(now);
             membership.requests().leaderChanged(now);
         }
-        if (!needSnapshot.isEmpty()) {
-            List<Member> lagging = List.copyOf(needSnapshot);
-            needSnapshot.clear();
-            lagging.forEach(this::beginTransfer);
-        }
-    }
-
-    /** Starts a snapshot transfer, unless the member is down: a transfer pins the files that it may still read. */
-    private void beginTransfer(Member lagging) {
-        if (membership.health().isUp(lagging.incarnation(), now)) {
-            transfers.begin(lagging, now);
-        } else {
-            consensus.snapshotFailed(lagging.incarnation(), now);
-        }
+        transfers.beginRequested(now);
     }
 
     @Override
@@ -297,12 +303,63 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         } else if (message instanceof Forward f) {
             forwarded.onForward(from, f);
         } else if (message instanceof ForwardRejected r) {
-            session.onRejected(r, now);
+            onRejected(r);
         } else if (message instanceof SnapshotChunk c) {
             transfers.onChunk(from, c, now);
         } else if (message instanceof SnapshotProgress p) {
             transfers.onProgress(from, p, now);
         }
+    }
+
+    private void onRejected(ForwardRejected rejection) {
+        session.onRejected(rejection, now);
+    }
+
+    private void onSnapshotInstalled(StoredSnapshot snapshot) {
+        applier.load(snapshot);
+        consensus.snapshotInstalled(pointOf(snapshot), now);
+        results.onSnapshotInstalled();
+        reads.onApplied(snapshot.index());
+        env.events().queuesChanged();
+    }
+
+    @Override
+    public void onBatchApplied(Entry entry, CommandBatch batch, BatchResult result) {
+        Command last = batch.commands().get(batch.commands().size() - 1);
+        if (!batch.node().equals(self()) && last.needsDiskSpace() && isRecent(entry)) {
+            clocks.recordSendTime(membership.nameOf(batch.node()), last.body(0).sentAtMillis(), now);
+        }
+        if (result instanceof BatchResult.Fenced || result instanceof BatchResult.Gap) {
+            forwarded.forget(batch.node(), batch.epoch());
+        }
+        results.onBatch(batch, result);
+    }
+
+    /** Whether the leader appended the entry recently by cluster time, meaning that this node is not catching up. */
+    private boolean isRecent(Entry entry) {
+        return entry.term() == consensus.term() && consensus.clusterTime() - entry.time() < RECENT_MILLIS;
+    }
+
+    @Override
+    public void onConfigurationApplied() {
+        results.checkSessionEnded();
+    }
+
+    @Override
+    public void onWallClockAdvanced() {
+        maintenance.onWallClockAdvanced(now);
+    }
+
+    @Override
+    public void onRestoreRecorded(long term) {
+        restoreMarker.onRecorded(term);
+    }
+
+    @Override
+    public void onEntriesApplied(long bytes) {
+        reads.onApplied(state().appliedIndex());
+        forwarded.pump();
+        snapshots.applied(bytes);
     }
 
     @Override
@@ -361,7 +418,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         if (from == RaftRole.LEADER) {
             membership.onLeadershipLost();
             transfers.stopSending();
-            needSnapshot.clear();
         }
         Role before = role(from);
         Role after = role(to);
@@ -394,7 +450,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public void serving(long term) {
-        readyFrom = consensus.commitIndex();
+        state.onServing();
     }
 
     @Override
@@ -404,7 +460,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public void snapshotNeeded(Member follower, long term) {
-        needSnapshot.add(follower);
+        transfers.request(follower);
     }
 
     @Override
@@ -414,7 +470,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     /** Returns the applied state. Loading a snapshot replaces the instance. */
     QueueState state() {
-        return applier.state();
+        return state.get();
     }
 
     /** The monotonic clock at the latest sample. */
@@ -424,7 +480,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     /** This term's no-op is committed, and applied here with everything before it. */
     boolean ready() {
-        return consensus.serving() && state().appliedIndex() >= readyFrom;
+        return state.isReadyToLead();
     }
 
     static Role role(RaftRole role) {

@@ -50,7 +50,7 @@ public final class ReplicaFacade {
     public ReplicaFacade(Environment environment) {
         this.core = new ReplicaCore(environment);
         this.status = new PublishedStatus(new CoreStatusSource(core));
-        this.admission = new Admission(core);
+        this.admission = new Admission(environment.self().name(), core.heap, core.disk);
     }
 
     // Any thread
@@ -109,7 +109,7 @@ public final class ReplicaFacade {
      */
     public Command restrict(Command command) {
         Command restricted = core.heap.restrict(command, this::queueStats);
-        return status.view().storageFull() ? AckWithResults.withoutResults(restricted) : restricted;
+        return status.view().disks().storageFull() ? AckWithResults.withoutResults(restricted) : restricted;
     }
 
     public boolean refusesLeases(String queue) {
@@ -121,7 +121,7 @@ public final class ReplicaFacade {
     }
 
     public HeaderSizes headerSizes() {
-        return core.headerSizes;
+        return core.stateWatcher.headerSizes;
     }
 
     public long secret() {
@@ -143,7 +143,7 @@ public final class ReplicaFacade {
      */
     public void backup(OutputStream to, Clock clock, Supplier<RaftQueueException> closedException)
             throws IOException, InterruptedException {
-        new ThrottledBackup(core, clock, closedException).write(to);
+        new ThrottledBackup(core.env, core.wallClock, clock, closedException).write(to);
     }
 
     // The Raft thread

@@ -1,7 +1,10 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -21,7 +24,12 @@ final class RestoreMarker {
     /** More than the number of elections, and of seconds, in two years: see {@link #skipLostTerms}. */
     private static final long LOST_TERMS = 1 << 26;
 
-    private final ReplicaCore core;
+    private final Environment env;
+    private final SegmentedLog log;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final StallDetector stalls;
+    private final ClusterWallClock wallClock;
 
     /** Entries of later terms were written after the restore, possibly before the last restart. */
     private final long termAtStart;
@@ -29,12 +37,22 @@ final class RestoreMarker {
     private boolean marked;
     private boolean notified;
 
-    RestoreMarker(ReplicaCore core) {
-        this.core = core;
-        long restored = core.log.restoredInTerm();
+    RestoreMarker(
+            Environment env,
+            Consensus consensus,
+            Membership membership,
+            StallDetector stalls,
+            ClusterWallClock wallClock) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.membership = membership;
+        this.stalls = stalls;
+        this.wallClock = wallClock;
+        long restored = log.restoredInTerm();
         this.marked = restored >= 0;
-        this.termAtStart = marked ? restored : core.log.term();
-        if (marked && core.env.consensus().earliestTerm() <= termAtStart) {
+        this.termAtStart = marked ? restored : log.term();
+        if (marked && env.consensus().earliestTerm() <= termAtStart) {
             skipLostTerms();
         }
     }
@@ -47,32 +65,32 @@ final class RestoreMarker {
      */
     private void skipLostTerms() {
         long next = termAtStart + LOST_TERMS;
-        if (core.log.term() < next) {
-            core.log.saveTermAndVote(next, null); // the others learn this term before they are elected
+        if (log.term() < next) {
+            log.saveTermAndVote(next, null); // the others learn this term before they are elected
         }
     }
 
     void notifyCandidate(UUID candidate) {
-        if (marked && core.wallClock.isSupportedByAll()) {
-            core.membership.send(candidate, new PeerMessage.Restored());
+        if (marked && wallClock.isSupportedByAll()) {
+            membership.send(candidate, new PeerMessage.Restored());
         }
     }
 
     void onNotification() {
-        RaftRole role = core.consensus.role();
+        RaftRole role = consensus.role();
         // A member that is no longer a candidate ignores it: the leader has already recorded the restore.
         notified |= role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE;
     }
 
     /** Whether the restore has yet to be recorded in the state. False until every member can read such an entry. */
     boolean needsRecording() {
-        return (marked || notified) && core.wallClock.isSupportedByAll();
+        return (marked || notified) && wallClock.isSupportedByAll();
     }
 
     /** Returns this machine's wall clock time, or 0 until every member is known to read an entry that carries it. */
     long timeToRecord() {
-        return Feature.RESTORE_TIME.isIn(core.membership.formatLevel())
-                ? core.stalls.latest().wallMillis()
+        return Feature.RESTORE_TIME.isIn(membership.formatLevel())
+                ? stalls.latest().wallMillis()
                 : 0;
     }
 
@@ -86,8 +104,8 @@ final class RestoreMarker {
             marked = false;
             LOG.info(
                     "{} was restored from a backup: ids of new messages continue far above those that " + "were lost",
-                    core.env.self().name());
-            core.env.background().execute(core.log::clearRestoredMarker);
+                    env.self().name());
+            env.background().execute(log::clearRestoredMarker);
         }
     }
 }

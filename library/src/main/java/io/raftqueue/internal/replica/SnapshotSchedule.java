@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.SnapshotPoint;
 import io.raftqueue.internal.log.EncodedState;
@@ -12,6 +13,7 @@ import io.raftqueue.internal.queue.StateImage;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,9 +45,15 @@ final class SnapshotSchedule {
     /** The interval when disk space is scarce. */
     private static final long RECLAIM_SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final ReplicaCore core;
+    private final Environment env;
     private final SegmentedLog log;
-    private final LaggingMembers lagging = new LaggingMembers();
+    private final Consensus consensus;
+    private final CurrentState state;
+    private final DiskWatch disk;
+    private final StateImages images;
+    private final LaggingMembers lagging;
+    private final LongSupplier sampledTime;
+
     final UnreadTakes unread = new UnreadTakes();
     /** The number of snapshots that are being written. */
     private int publishing;
@@ -62,16 +70,29 @@ final class SnapshotSchedule {
     private long lastIndex;
     private long bytes;
 
-    SnapshotSchedule(ReplicaCore core) {
-        this.core = core;
-        this.log = core.log;
+    SnapshotSchedule(
+            Environment env,
+            Consensus consensus,
+            CurrentState state,
+            DiskWatch disk,
+            StateImages images,
+            LaggingMembers lagging,
+            LongSupplier sampledTime) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.state = state;
+        this.disk = disk;
+        this.images = images;
+        this.lagging = lagging;
+        this.sampledTime = sampledTime;
         this.lastIndex = log.snapshotIndex();
     }
 
     /** Called after entries of {@code addedBytes} were applied. */
     void applied(long addedBytes) {
         bytes += addedBytes;
-        long index = core.state().appliedIndex();
+        long index = state.get().appliedIndex();
         long size = log.snapshotStateBytes();
         boolean due = index - lastIndex >= Math.max(EVERY_ENTRIES, size / BYTES_PER_REPLAYED_ENTRY)
                 || bytes >= Math.max(EVERY_BYTES, size * MIN_GAIN);
@@ -87,15 +108,15 @@ final class SnapshotSchedule {
     }
 
     private @Nullable CompletableFuture<Void> publish() {
-        long index = core.state().appliedIndex();
+        long index = state.get().appliedIndex();
         if (index == 0 || index <= log.snapshotIndex()) {
             return null;
         } else if (publishing > 0 && index == lastIndex) {
             return latest;
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        SnapshotPoint point = core.consensus.snapshotPoint(index);
-        StateImage image = core.images.open();
+        SnapshotPoint point = consensus.snapshotPoint(index);
+        StateImage image = images.open();
         // Drafted at the same index, so the log's message index is consistent with the image.
         SnapshotDraft draft = log.draftSnapshot(new StoredSnapshot(
                 point.index(),
@@ -106,27 +127,27 @@ final class SnapshotSchedule {
         publishing++;
         latest = done;
         lastIndex = index;
-        publishedAt = core.now();
+        publishedAt = sampledTime.getAsLong();
         bytes = 0;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             try {
                 log.publish(draft);
-                core.env.raftThread().accept(() -> core.consensus.snapshotInstalled(point, core.now()));
+                env.raftThread().accept(() -> consensus.snapshotInstalled(point, sampledTime.getAsLong()));
                 loggedNoSpace = false;
                 done.complete(null);
             } catch (NoSpaceException full) { // retried soon
                 if (!loggedNoSpace) {
                     loggedNoSpace = true;
-                    LOG.warn("{}: {}", core.env.self().name(), full.getMessage());
+                    LOG.warn("{}: {}", env.self().name(), full.getMessage());
                 }
                 done.completeExceptionally(full);
             } catch (RuntimeException | Error e) { // the log has failed, and so has the node; or memory ran out
                 done.completeExceptionally(e);
                 throw e;
             } finally {
-                core.env.raftThread().accept(() -> {
+                env.raftThread().accept(() -> {
                     publishing--;
-                    core.images.close();
+                    images.close();
                 });
             }
         });
@@ -134,12 +155,12 @@ final class SnapshotSchedule {
     }
 
     void tick(long now) {
-        boolean scarce = log.isLowOnSpace(core.disk.stats());
+        boolean scarce = log.isLowOnSpace(disk.stats());
         if (reclaiming || now - checkedAt < (scarce ? RECLAIM_SOON_NANOS : RECLAIM_NANOS)) {
             return;
         }
         checkedAt = now;
-        long held = lagging.minReplicatedIndex(core, now);
+        long held = lagging.minReplicatedIndex(now);
         log.retainFrom(held);
         // A lagging member may still need the messages that it took, so space is freed sooner only if there is none.
         boolean soon = scarce && publishing == 0 && held >= log.snapshotIndex();
@@ -164,7 +185,7 @@ final class SnapshotSchedule {
         reclaimedAt = now;
         Set<MessageRange> wanted = unread.messages(now);
         reclaiming = true;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             try {
                 log.reclaim(wanted);
             } finally {

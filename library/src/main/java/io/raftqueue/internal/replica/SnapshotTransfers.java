@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.IncomingSnapshot;
 import io.raftqueue.internal.log.MessageRange;
@@ -7,15 +8,18 @@ import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.OutgoingSnapshot;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
+import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,22 +80,55 @@ final class SnapshotTransfers {
 
     private record Incoming(UUID leader, long transferId, IncomingSnapshot receiver) {}
 
-    private final ReplicaCore core;
+    private final Environment env;
     private final SegmentedLog log;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final Consumer<StoredSnapshot> onInstalled;
     private final Map<UUID, Outgoing> outgoing = new HashMap<>();
     /** Until when a stalled receiver gets no new transfer. */
     private final Map<UUID, Long> backoffUntil = new HashMap<>();
 
+    private final List<Member> requested = new ArrayList<>();
     private @Nullable Incoming incoming;
     private long receivedAt;
     private boolean writing;
     private long nextId;
 
     /** @param firstId higher than all that earlier starts of this node used */
-    SnapshotTransfers(ReplicaCore core, long firstId) {
-        this.core = core;
-        this.log = core.log;
+    SnapshotTransfers(
+            Environment env,
+            Consensus consensus,
+            Membership membership,
+            Consumer<StoredSnapshot> onInstalled,
+            long firstId) {
+        this.env = env;
+        this.log = env.log();
+        this.consensus = consensus;
+        this.membership = membership;
+        this.onInstalled = onInstalled;
         this.nextId = firstId;
+    }
+
+    /** Defers a transfer until {@link #beginRequested}, because the consensus module is not reentrant. */
+    void request(Member follower) {
+        requested.add(follower);
+    }
+
+    /** Starts the requested transfers, except to members that are down: a transfer pins the files that it may still read. */
+    void beginRequested(long now) {
+        if (requested.isEmpty()) {
+            return;
+        }
+        List<Member> lagging = List.copyOf(requested);
+        requested.clear();
+        for (Member member : lagging) {
+            if (membership.health().isUp(member.incarnation(), now)) {
+                begin(member, now);
+            } else {
+                consensus.snapshotFailed(member.incarnation(), now);
+            }
+        }
     }
 
     /** Starts a transfer at the request of the leader's consensus module. */
@@ -99,16 +136,16 @@ final class SnapshotTransfers {
         close(outgoing.remove(follower.incarnation()));
         Long pause = backoffUntil.get(follower.incarnation());
         if (pause != null && now - pause < 0) {
-            core.consensus.snapshotFailed(follower.incarnation(), now);
+            consensus.snapshotFailed(follower.incarnation(), now);
             return;
         }
         backoffUntil.remove(follower.incarnation());
         OutgoingSnapshot source = log.openSnapshotSource(snapshot -> takenBy(follower, snapshot));
         if (source == null) {
-            core.consensus.snapshotFailed(follower.incarnation(), now);
+            consensus.snapshotFailed(follower.incarnation(), now);
             return;
         }
-        Outgoing transfer = new Outgoing(nextId++, source, core.consensus.term(), now);
+        Outgoing transfer = new Outgoing(nextId++, source, consensus.term(), now);
         outgoing.put(follower.incarnation(), transfer);
         readAndSend(follower.incarnation(), transfer, now);
     }
@@ -132,12 +169,12 @@ final class SnapshotTransfers {
         transfer.sentAt = now;
         transfer.logEnd = log.lastIndex();
         long offset = transfer.offset;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             byte[] chunk = transfer.source.read(offset, CHUNK_BYTES);
-            core.env.raftThread().accept(() -> {
+            env.raftThread().accept(() -> {
                 transfer.reading = false;
                 if (outgoing.get(follower) == transfer && transfer.offset == offset) {
-                    core.membership.send(
+                    membership.send(
                             follower,
                             new SnapshotChunk(
                                     transfer.term,
@@ -162,7 +199,7 @@ final class SnapshotTransfers {
             transfer.progressAt = now;
         }
         if (progress.installed()) {
-            core.consensus.snapshotSent(follower, transfer.source.index(), now);
+            consensus.snapshotSent(follower, transfer.source.index(), now);
             close(outgoing.remove(follower));
         } else if (progress.nextOffset() != transfer.offset && progress.nextOffset() >= 0) {
             // The offset may decrease: a receiver that restarted or ran out of disk space starts over.
@@ -181,9 +218,9 @@ final class SnapshotTransfers {
         if (writing) {
             return;
         }
-        if (!core.consensus.snapshotOffered(leader, chunk.term(), chunk.index(), now)) {
-            if (chunk.index() <= core.consensus.commitIndex()) {
-                core.membership.send(leader, new SnapshotProgress(chunk.transferId(), chunk.offset(), true));
+        if (!consensus.snapshotOffered(leader, chunk.term(), chunk.index(), now)) {
+            if (chunk.index() <= consensus.commitIndex()) {
+                membership.send(leader, new SnapshotProgress(chunk.transferId(), chunk.offset(), true));
             }
             return;
         }
@@ -203,13 +240,13 @@ final class SnapshotTransfers {
         Incoming into = current;
         receivedAt = now;
         writing = true;
-        core.env.background().execute(() -> {
+        env.background().execute(() -> {
             long next = -1;
             try {
                 next = into.receiver().write(chunk.offset(), chunk.bytes());
             } finally {
                 long reached = next;
-                core.env.raftThread().accept(() -> onChunkWritten(into, reached));
+                env.raftThread().accept(() -> onChunkWritten(into, reached));
             }
         });
     }
@@ -224,7 +261,7 @@ final class SnapshotTransfers {
         } else if (from.receiver().complete()) {
             install(from, next);
         } else {
-            core.membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, false));
+            membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, false));
         }
     }
 
@@ -233,9 +270,9 @@ final class SnapshotTransfers {
             StoredSnapshot snapshot = from.receiver().install();
             incoming = null;
             if (snapshot != null) {
-                core.applier.onSnapshotInstalled(snapshot);
+                onInstalled.accept(snapshot);
             }
-            core.membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, true));
+            membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, true));
         } catch (NoSpaceException full) {
             LOG.warn("a received snapshot was not installed: {}", full.getMessage());
             abort(from);
@@ -257,7 +294,7 @@ final class SnapshotTransfers {
                 if (transfer.stalled) {
                     backoffUntil.put(e.getKey(), now + STALLED_PAUSE_NANOS);
                 }
-                core.consensus.snapshotFailed(e.getKey(), now);
+                consensus.snapshotFailed(e.getKey(), now);
             } else if (transfer.paused ? now - transfer.pausedUntil >= 0 : now - transfer.sentAt >= RESEND_NANOS) {
                 readAndSend(e.getKey(), transfer, now);
             }
@@ -285,6 +322,7 @@ final class SnapshotTransfers {
         outgoing.values().forEach(this::close);
         outgoing.clear();
         backoffUntil.clear();
+        requested.clear();
     }
 
     void close() {
@@ -298,7 +336,7 @@ final class SnapshotTransfers {
     /** Waits for a running read, because {@code background} runs one task at a time. */
     private void close(@Nullable Outgoing transfer) {
         if (transfer != null) {
-            core.env.background().execute(transfer.source::close);
+            env.background().execute(transfer.source::close);
         }
     }
 }

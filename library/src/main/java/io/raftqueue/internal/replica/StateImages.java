@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.StateImage;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -11,21 +12,25 @@ import java.util.function.BiConsumer;
  * the Raft thread.
  */
 final class StateImages {
-    private final ReplicaCore core;
+    private final Environment env;
+    private final CurrentState state;
+    private final HeapCapacity heap;
     private int open;
 
     /** {@link QueueState#copiedBytes} when the first of the open images was taken. */
     private long copiedBefore;
 
-    StateImages(ReplicaCore core) {
-        this.core = core;
+    StateImages(Environment env, CurrentState state, HeapCapacity heap) {
+        this.env = env;
+        this.state = state;
+        this.heap = heap;
     }
 
     /** Returns an image of the current state. Call {@link #close} when it is no longer used. */
     StateImage open() {
-        StateImage image = core.state().freeze();
+        StateImage image = state.get().freeze();
         if (open++ == 0) {
-            copiedBefore = core.state().copiedBytes();
+            copiedBefore = state.get().copiedBytes();
         }
         return image;
     }
@@ -36,14 +41,14 @@ final class StateImages {
 
     /** Whether nothing may be applied until the images are closed. */
     boolean exhaustHeap() {
-        return open > 0 && !core.heap.hasRoomForCopies(core.state().copiedBytes() - copiedBefore);
+        return open > 0 && !heap.hasRoomForCopies(state.get().copiedBytes() - copiedBefore);
     }
 
     /** Hashes the current state on another thread, and calls back on the Raft thread. */
     void hash(BiConsumer<Long, Throwable> callback) {
         StateImage image = open();
-        var unused = CompletableFuture.supplyAsync(image::hash, core.env.encodings())
-                .whenComplete((hash, failure) -> core.env.raftThread().accept(() -> {
+        var unused = CompletableFuture.supplyAsync(image::hash, env.encodings())
+                .whenComplete((hash, failure) -> env.raftThread().accept(() -> {
                     close();
                     callback.accept(hash, failure);
                 }));

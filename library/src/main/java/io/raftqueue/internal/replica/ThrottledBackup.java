@@ -5,6 +5,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.log.BackupOrigin;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.OutgoingBackup;
+import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,22 +20,27 @@ final class ThrottledBackup {
     private static final int PAUSE_FACTOR = 2;
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private final ReplicaCore core;
+    private final Environment env;
+    private final SegmentedLog log;
+    private final ClusterWallClock wallClock;
     private final Clock clock;
     private final Supplier<RaftQueueException> closedException;
 
     /**
      * @param closedException supplies the exception to throw if the node closes during the backup
      */
-    ThrottledBackup(ReplicaCore core, Clock clock, Supplier<RaftQueueException> closedException) {
-        this.core = core;
+    ThrottledBackup(
+            Environment env, ClusterWallClock wallClock, Clock clock, Supplier<RaftQueueException> closedException) {
+        this.env = env;
+        this.log = env.log();
+        this.wallClock = wallClock;
         this.clock = clock;
         this.closedException = closedException;
     }
 
     void write(OutputStream out) throws IOException, InterruptedException {
-        BackupOrigin origin = new BackupOrigin(core.env.wallMillis().getAsLong(), core.wallClock.latest());
-        try (OutgoingBackup backup = OutgoingBackup.begin(core.log, origin)) {
+        BackupOrigin origin = new BackupOrigin(env.wallMillis().getAsLong(), wallClock.latest());
+        try (OutgoingBackup backup = OutgoingBackup.begin(log, origin)) {
             if (backup == null) {
                 throw new IllegalStateException("a node that applied something has a snapshot");
             }
@@ -43,7 +49,7 @@ final class ThrottledBackup {
             }
             if (!backup.isIntact()) {
                 throw new OverloadedException("the backup is incomplete: node "
-                        + core.env.self().name()
+                        + env.self().name()
                         + " could not retain its messages, because its disk is nearly full or it had to "
                         + "catch up with the others; retry, or try another node");
             }
@@ -56,10 +62,10 @@ final class ThrottledBackup {
     }
 
     private byte[] next(OutgoingBackup backup) throws InterruptedException {
-        long logEnd = core.log.lastIndex();
+        long logEnd = log.lastIndex();
         long startedAt = clock.nanoTime();
         byte[] chunk = backup.next();
-        if (core.log.lastIndex() != logEnd) {
+        if (log.lastIndex() != logEnd) {
             long now = clock.nanoTime();
             clock.sleepUntil(now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - startedAt)));
         }

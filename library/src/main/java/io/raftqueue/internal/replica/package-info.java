@@ -13,6 +13,9 @@
  * <li>{@code call} is served by {@code CoreSessionHost}, and {@code status} by {@code CoreStatusSource}.
  * </ul>
  *
+ * <p>Only the facade and these two adapters know {@code ReplicaCore}. Every other part
+ * receives what it uses in its constructor.
+ *
  * <p>A command passes through these classes, in this order:
  *
  * <ul>
@@ -20,7 +23,8 @@
  * <li>{@code call.ClientSession} sends it to the leader in a numbered batch.
  * <li>{@code ForwardedBatches}, on the leader, appends each batch once and in order.
  * <li>{@code LogSync} calls fsync on each member; {@code internal.consensus} commits what a majority has on disk.
- * <li>{@code Applier} applies committed entries to the {@code QueueState} and completes the session's calls.
+ * <li>{@code Applier} applies committed entries to the {@code QueueState}, which {@code CurrentState} holds.
+ * <li>{@code AppliedResults} completes the session's calls.
  * </ul>
  *
  * <p>Supporting classes: {@code StallDetector} (samples the clocks), {@code ClusterWallClock} (the clock for delays and

@@ -60,6 +60,6 @@ class PublishingWorkTest {
                 new Command.SendAll("t", Collections.nCopies(100, TINY.withHeaders(Map.of("h", "x".repeat(60_000)))));
         receive(inOneEntry ? List.of(List.of(subscribe, publish)) : List.of(List.of(subscribe), List.of(publish)));
         assertThat(core.state().stats("s1").depth()).isEqualTo(100);
-        assertThat(core.headerSizes.limit("s1", 1_000, false)).isLessThan(100);
+        assertThat(core.stateWatcher.headerSizes.limit("s1", 1_000, false)).isLessThan(100);
     }
 }

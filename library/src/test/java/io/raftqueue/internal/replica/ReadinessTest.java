@@ -124,13 +124,13 @@ class ReadinessTest {
         ReplicaCore core = node.start(new Begin.Bootstrap());
         node.advance(core, 2_000);
         PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
-        core.fsyncLatency.begin(node.now);
+        core.sync.latency.begin(node.now);
         node.advance(core, 4_000);
         published.publish(node.now, true);
         assertThat(published.status().notReady())
                 .containsExactly("the disk is not responding: an fsync has taken 4s so far");
         assertThat(published.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
-        core.fsyncLatency.end(node.now);
+        core.sync.latency.end(node.now);
         assertThat(published.status().ready()).isTrue();
     }
 

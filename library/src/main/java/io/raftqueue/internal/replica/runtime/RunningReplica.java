@@ -500,7 +500,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     @Override
     public @Nullable UUID clusterId() {
-        return published.view().clusterId();
+        return published.view().cluster().id();
     }
 
     @Override

@@ -32,18 +32,22 @@ final class NodeMetrics {
     Map<String, String> stats(ReplicaView f, Role role, @Nullable Member leader, StateHash hashed) {
         Storage storage = source.storage();
         Map<String, String> stats = new TreeMap<>();
-        stats.put("applied_index", Long.toString(f.appliedIndex()));
-        stats.put("commit_index", Long.toString(f.commitIndex()));
-        stats.put("fsm_pending", Long.toString(f.commitIndex() - f.appliedIndex()));
+        stats.put("applied_index", Long.toString(f.log().appliedIndex()));
+        stats.put("commit_index", Long.toString(f.log().commitIndex()));
+        stats.put("fsm_pending", Long.toString(f.log().commitIndex() - f.log().appliedIndex()));
         stats.put(
                 "last_contact",
-                role == Role.LEADER ? "0" : f.leaderSilentMillis() < 0 ? "never" : f.leaderSilentMillis() + "ms");
-        stats.put("last_log_index", Long.toString(f.lastIndex()));
-        stats.put("last_log_term", Long.toString(Math.max(0, f.lastTerm())));
+                role == Role.LEADER
+                        ? "0"
+                        : f.leadership().leaderSilentMillis() < 0
+                                ? "never"
+                                : f.leadership().leaderSilentMillis() + "ms");
+        stats.put("last_log_index", Long.toString(f.log().lastIndex()));
+        stats.put("last_log_term", Long.toString(Math.max(0, f.log().lastTerm())));
         stats.put("last_snapshot_index", Long.toString(storage.snapshotIndex()));
         stats.put("last_snapshot_term", Long.toString(storage.snapshotTerm()));
         stats.put("latest_configuration", configuration(f));
-        stats.put("latest_configuration_index", Long.toString(f.configurationIndex()));
+        stats.put("latest_configuration_index", Long.toString(f.cluster().configurationIndex()));
         stats.put("num_peers", Long.toString(peers(f)));
         for (String version : List.of("protocol_version", "protocol_version_max", "protocol_version_min")) {
             stats.put(version, Integer.toString(PeerCodec.VERSION));
@@ -53,35 +57,37 @@ final class NodeMetrics {
         stats.put("state_hash", "%016x".formatted(hashed.hash()));
         stats.put("state_hash_index", Long.toString(hashed.index()));
         stats.put("state", role.title());
-        stats.put("term", Long.toString(f.term()));
+        stats.put("term", Long.toString(f.leadership().term()));
         stats.put("id", source.self().name());
         Transport transport = source.network().transport();
         stats.put("transport", transport.toString());
         stats.put("engine", (transport == Transport.DIRECT ? Engine.BUILT_IN : Engine.JGROUPS_RAFT).toString());
-        stats.put("cluster", f.clusterId() == null ? "" : ClusterId.shortId(f.clusterId()));
+        stats.put(
+                "cluster",
+                f.cluster().id() == null ? "" : ClusterId.shortId(f.cluster().id()));
         stats.put("leader", leader == null ? "" : leader.id());
         stats.put("leader_raft_address", leader == null ? "" : leader.raftAddress());
         stats.put("leader_http_address", leader == null ? "" : leader.httpAddress());
         stats.put("queue_depth", Long.toString(source.queueDepth()));
-        stats.put("sends_refused", f.sendRejectionReason(source.self().name()));
-        stats.put("disks_nearly_full", String.join(", ", f.nearlyFull()));
+        stats.put("sends_refused", f.disks().sendRejectionReason(source.self().name()));
+        stats.put("disks_nearly_full", String.join(", ", f.disks().nearlyFull()));
         return stats;
     }
 
     private long peers(ReplicaView f) {
         UUID self = source.self().incarnation();
-        return f.configuration() == null
+        return f.cluster().configuration() == null
                 ? 0
-                : f.configuration().voters().stream()
+                : f.cluster().configuration().voters().stream()
                         .filter(m -> !m.incarnation().equals(self))
                         .count();
     }
 
     private static String configuration(ReplicaView f) {
-        if (f.configuration() == null) {
+        if (f.cluster().configuration() == null) {
             return "[]";
         }
-        return f.configuration().members().stream()
+        return f.cluster().configuration().members().stream()
                 .map(m -> "{Suffrage:" + (m.voter() ? "Voter" : "Nonvoter") + " ID:" + m.id() + " Address:"
                         + m.raftAddress() + "}")
                 .collect(Collectors.joining(" ", "[", "]"));
@@ -98,25 +104,28 @@ final class NodeMetrics {
         put(values, NodeFigure.FSYNC_P99_MILLIS, source.fsyncLatency().quantileMillis(0.99, now));
         put(values, NodeFigure.FSYNC_RUNNING_MILLIS, source.fsyncLatency().runningMillis(now));
         put(values, NodeFigure.STATUS_AGE_MILLIS, ageMillis);
-        put(values, NodeFigure.REMOVED, f.removed() ? 1 : 0);
+        put(values, NodeFigure.REMOVED, f.cluster().removed() ? 1 : 0);
         List<MemberStatus> voters =
-                f.members().stream().filter(MemberStatus::voter).toList();
+                f.cluster().members().stream().filter(MemberStatus::voter).toList();
         put(values, NodeFigure.VOTERS, voters.size());
         put(
                 values,
                 NodeFigure.VOTERS_REACHABLE,
                 voters.stream().filter(MemberStatus::reachable).count());
-        put(values, NodeFigure.LAG_ENTRIES, Math.max(0, f.knownCommitIndex() - f.appliedIndex()));
-        put(values, NodeFigure.TRANSFERS, f.transfers());
-        put(values, NodeFigure.TRANSFER_BYTES, f.transferBytes());
+        put(
+                values,
+                NodeFigure.LAG_ENTRIES,
+                Math.max(0, f.log().knownCommitIndex() - f.log().appliedIndex()));
+        put(values, NodeFigure.TRANSFERS, f.activity().transfers());
+        put(values, NodeFigure.TRANSFER_BYTES, f.activity().transferBytes());
         put(values, NodeFigure.LOG_BYTES, storage.logBytes());
         // A snapshot may have been taken since this view was published.
-        put(values, NodeFigure.LOG_ENTRIES, Math.max(0, f.lastIndex() - storage.snapshotIndex()));
+        put(values, NodeFigure.LOG_ENTRIES, Math.max(0, f.log().lastIndex() - storage.snapshotIndex()));
         put(values, NodeFigure.SNAPSHOT_INDEX, storage.snapshotIndex());
         put(values, NodeFigure.DISK_FREE_BYTES, disk.usableBytes());
         put(values, NodeFigure.DISK_WATERMARK_BYTES, disk.watermarkBytes());
-        put(values, NodeFigure.SENDS_REFUSED, f.storageFull() ? 1 : 0);
-        put(values, NodeFigure.PENDING_REQUESTS, f.pending());
+        put(values, NodeFigure.SENDS_REFUSED, f.disks().storageFull() ? 1 : 0);
+        put(values, NodeFigure.PENDING_REQUESTS, f.activity().pending());
         put(values, NodeFigure.LEADER_CHANGES, leaderChanges);
         NodeTls tls = source.network().tls();
         if (tls != null) {

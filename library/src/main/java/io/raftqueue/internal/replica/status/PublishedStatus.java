@@ -87,13 +87,13 @@ public final class PublishedStatus {
     /** Whether the known leader may be outdated: the Raft thread is stalled, or this node leads and commits nothing. */
     private boolean outdated(ReplicaView f, long now) {
         return !lifecycle.isClosing()
-                && (source.ongoingStallMillis(now) > 0 || f.stuckMillis() > Readiness.TIMEOUT_MILLIS);
+                && (source.ongoingStallMillis(now) > 0 || f.leadership().stuckMillis() > Readiness.TIMEOUT_MILLIS);
     }
 
     private static @Nullable Member leader(ReplicaView f, boolean outdated) {
-        return outdated || f.leader() == null || f.configuration() == null
+        return outdated || f.leadership().leader() == null || f.cluster().configuration() == null
                 ? null
-                : f.configuration().member(f.leader());
+                : f.cluster().configuration().member(f.leadership().leader());
     }
 
     public boolean hasLeader() {
@@ -104,7 +104,9 @@ public final class PublishedStatus {
     /** Describes this node for timeout messages: its status, and why it is not in its cluster, if so. */
     public String describeNode() {
         ReplicaView f = view;
-        String membershipProblem = f.removed() ? "removed from its cluster: try another node" : f.joinProblem();
+        String membershipProblem = f.cluster().removed()
+                ? "removed from its cluster: try another node"
+                : f.cluster().joinProblem();
         return status() + (membershipProblem == null ? "" : "; " + membershipProblem);
     }
 
@@ -116,19 +118,21 @@ public final class PublishedStatus {
         Throwable cause = lifecycle.failure();
         Role role = cause != null || lifecycle.isClosing()
                 ? Role.SHUTDOWN
-                : outdated && f.role() == Role.LEADER ? Role.CANDIDATE : f.role();
+                : outdated && f.leadership().role() == Role.LEADER
+                        ? Role.CANDIDATE
+                        : f.leadership().role();
         return new NodeStatus(
                 source.self().name(),
-                f.clusterId() == null ? null : ClusterId.shortId(f.clusterId()),
+                f.cluster().id() == null ? null : ClusterId.shortId(f.cluster().id()),
                 role,
                 leader == null ? null : leader.id(),
                 leader == null ? null : leader.raftAddress(),
                 leader == null ? null : leader.httpAddress(),
-                f.term(),
-                f.commitIndex(),
-                f.appliedIndex(),
-                f.lastIndex(),
-                f.members(),
+                f.leadership().term(),
+                f.log().commitIndex(),
+                f.log().appliedIndex(),
+                f.log().lastIndex(),
+                f.cluster().members(),
                 notReady(f, cause, now),
                 metrics.stats(f, role, leader, hashes.latest()),
                 metrics.gauges(f, ageMillis(now), leaderChanges.get(), now),
@@ -139,6 +143,6 @@ public final class PublishedStatus {
                         source.fsyncLatency().sinceStart()),
                 cause == null ? null : reason(cause),
                 cause != null,
-                f.removed());
+                f.cluster().removed());
     }
 }

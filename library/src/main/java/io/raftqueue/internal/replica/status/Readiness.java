@@ -77,31 +77,36 @@ final class Readiness {
         if (reason != null) {
             return reason;
         }
-        if (f.leader() == null) {
-            return "no leader in term " + f.term() + silentVoters(f)
-                    + (f.joinProblem() == null ? "" : "; " + f.joinProblem());
+        if (f.leadership().leader() == null) {
+            return "no leader in term " + f.leadership().term() + silentVoters(f)
+                    + (f.cluster().joinProblem() == null
+                            ? ""
+                            : "; " + f.cluster().joinProblem());
         }
         if (source.isMoving()) {
             return "the cluster has not recorded the new address of this node yet, "
                     + source.self().raftAddress() + ": the leader must reach it there";
         }
-        if (f.role() == Role.LEADER) {
+        if (f.leadership().role() == Role.LEADER) {
             return leaderNotReadyReason(f);
         }
-        if (f.leaderSilentMillis() > TIMEOUT_MILLIS) {
-            return "no contact with the leader for " + TimeText.rounded(f.leaderSilentMillis());
+        if (f.leadership().leaderSilentMillis() > TIMEOUT_MILLIS) {
+            return "no contact with the leader for "
+                    + TimeText.rounded(f.leadership().leaderSilentMillis());
         }
-        if (f.full()) {
-            return "the disk is full: free some space on it, the log cannot append after entry " + f.appliedIndex();
+        if (f.disks().full()) {
+            return "the disk is full: free some space on it, the log cannot append after entry "
+                    + f.log().appliedIndex();
         }
         if (probeSucceededRecently(now)) {
             return null;
         }
-        if (f.joinProblem() != null) {
-            return f.joinProblem();
+        if (f.cluster().joinProblem() != null) {
+            return f.cluster().joinProblem();
         }
-        return f.appliedIndex() < f.knownCommitIndex()
-                ? "catching up: applied " + f.appliedIndex() + " of " + f.knownCommitIndex()
+        return f.log().appliedIndex() < f.log().knownCommitIndex()
+                ? "catching up: applied " + f.log().appliedIndex() + " of "
+                        + f.log().knownCommitIndex()
                 : "the leader sends heartbeats, but does not respond to this node's requests: it is "
                         + "unreachable at its address";
     }
@@ -111,7 +116,7 @@ final class Readiness {
      * needs no restart.
      */
     private String silentVoters(ReplicaView f) {
-        String silent = f.members().stream()
+        String silent = f.cluster().members().stream()
                 .filter(member -> member.voter() && !member.reachable())
                 .map(member -> member.id() + " at " + member.raftAddress() + " ("
                         + describeConnection(member.raftAddress()) + ")")
@@ -132,15 +137,16 @@ final class Readiness {
     }
 
     private static @Nullable String leaderNotReadyReason(ReplicaView f) {
-        if (!f.serving()) {
+        if (!f.leadership().serving()) {
             return "leader, but no majority has confirmed it yet";
         }
-        if (f.awaitsOlderCluster()) {
+        if (f.cluster().awaitsOlderCluster()) {
             return "leader of a new cluster, which stores nothing in its first second: this node may belong to "
                     + "an older one";
         }
-        return f.stuckMillis() > TIMEOUT_MILLIS
-                ? "leader, but nothing was committed for " + TimeText.rounded(f.stuckMillis())
+        return f.leadership().stuckMillis() > TIMEOUT_MILLIS
+                ? "leader, but nothing was committed for "
+                        + TimeText.rounded(f.leadership().stuckMillis())
                         + ": the disks of too many members are not responding"
                 : null;
     }
@@ -148,25 +154,28 @@ final class Readiness {
     /** Returns why this node is not a voter of a cluster, or null if it is. */
     private @Nullable String nonVoterReason(ReplicaView f) {
         UUID self = source.self().incarnation();
-        if (f.configuration() == null) {
-            return f.joinProblem() != null ? f.joinProblem() : "in no cluster yet: waiting to be added";
+        if (f.cluster().configuration() == null) {
+            return f.cluster().joinProblem() != null
+                    ? f.cluster().joinProblem()
+                    : "in no cluster yet: waiting to be added";
         }
-        String cluster = ClusterId.shortId(f.configuration().clusterId());
-        if (f.removed()) {
+        String cluster = ClusterId.shortId(f.cluster().configuration().clusterId());
+        if (f.cluster().removed()) {
             return "removed from cluster " + cluster;
         }
-        if (f.leaving()) {
+        if (f.cluster().leaving()) {
             return "being removed from cluster " + cluster + ", which is not known to be committed: do not stop it yet";
         }
-        if (f.configuration().isVoter(self)) {
+        if (f.cluster().configuration().isVoter(self)) {
             return null;
         }
-        boolean noLeaderContact = f.leader() == null || f.leaderSilentMillis() > TIMEOUT_MILLIS;
-        return "catching up: " + (f.configuration().member(self) == null ? "not a member yet" : "a learner")
+        boolean noLeaderContact =
+                f.leadership().leader() == null || f.leadership().leaderSilentMillis() > TIMEOUT_MILLIS;
+        return "catching up: " + (f.cluster().configuration().member(self) == null ? "not a member yet" : "a learner")
                 + ", applied "
-                + f.appliedIndex()
-                + (f.joinProblem() != null
-                        ? "; " + f.joinProblem()
+                + f.log().appliedIndex()
+                + (f.cluster().joinProblem() != null
+                        ? "; " + f.cluster().joinProblem()
                         : noLeaderContact ? "; no leader is replicating to it: join it again if this persists" : "");
     }
 }

@@ -8,36 +8,50 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** An immutable view of a replica, which the Raft thread publishes for other threads. */
-public record ReplicaView(
-        Role role,
-        long term,
-        @Nullable UUID leader,
-        long commitIndex,
-        long appliedIndex,
-        long lastIndex,
-        long lastTerm,
-        @Nullable UUID clusterId,
-        @Nullable Configuration configuration,
-        long configurationIndex,
-        boolean serving,
-        boolean awaitsOlderCluster,
-        long leaderSilentMillis,
-        long knownCommitIndex,
-        long stuckMillis,
-        int pending,
-        boolean storageFull,
-        List<String> nearlyFull,
-        boolean full,
-        @Nullable String joinProblem,
-        boolean leaving,
-        boolean removed,
-        List<MemberStatus> members,
-        int transfers,
-        long transferBytes) {
+public record ReplicaView(Leadership leadership, Log log, Cluster cluster, Disks disks, Activity activity) {
+    /**
+     * This node's role, and what it knows of the leader.
+     *
+     * @param serving whether this node leads and has applied its term's first entry
+     * @param leaderSilentMillis -1 if no leader has been heard from
+     * @param stuckMillis how long this leader has had uncommitted entries without committing any
+     */
+    public record Leadership(
+            Role role, long term, @Nullable UUID leader, boolean serving, long leaderSilentMillis, long stuckMillis) {}
 
-    /** Returns why the node with this id rejects sends but not other requests; empty if it accepts them. */
-    public String sendRejectionReason(String id) {
-        String where = nearlyFull.isEmpty() ? id : String.join(", ", nearlyFull);
-        return storageFull ? "nearly full disks: " + where : "";
+    /**
+     * The positions in this node's log.
+     *
+     * @param knownCommitIndex the leader's commit index, which may be beyond this node's log
+     */
+    public record Log(long appliedIndex, long commitIndex, long knownCommitIndex, long lastIndex, long lastTerm) {}
+
+    /** The members, and this node's standing among them. */
+    public record Cluster(
+            @Nullable UUID id,
+            @Nullable Configuration configuration,
+            long configurationIndex,
+            List<MemberStatus> members,
+            @Nullable String joinProblem,
+            boolean awaitsOlderCluster,
+            boolean leaving,
+            boolean removed) {}
+
+    /**
+     * The disk space of the members.
+     *
+     * @param storageFull whether the leader or a majority lacks the space for sends
+     * @param nearlyFull the names of the members whose disks are nearly full
+     * @param full whether this node's log cannot append
+     */
+    public record Disks(boolean storageFull, List<String> nearlyFull, boolean full) {
+        /** Returns why the node with this id rejects sends but not other requests; empty if it accepts them. */
+        public String sendRejectionReason(String id) {
+            String where = nearlyFull.isEmpty() ? id : String.join(", ", nearlyFull);
+            return storageFull ? "nearly full disks: " + where : "";
+        }
     }
+
+    /** This node's pending calls and outgoing snapshot transfers. */
+    public record Activity(int pending, int transfers, long transferBytes) {}
 }
