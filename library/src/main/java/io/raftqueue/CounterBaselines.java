@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ import java.util.function.ToDoubleFunction;
 final class CounterBaselines {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final RaftNode node;
+    private final InternalNode node;
 
     @GuardedBy("this")
     private final Map<String, QueueStats> baselines = new HashMap<>();
@@ -30,7 +31,7 @@ final class CounterBaselines {
 
     private volatile boolean closed;
 
-    CounterBaselines(RaftNode node) {
+    CounterBaselines(InternalNode node) {
         this.node = node;
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueMetric;
@@ -63,7 +64,7 @@ public final class Metric {
         this.value = value;
     }
 
-    private static Kind<QueueStats> queue(QueueMetric metric, @Nullable RaftNode node) {
+    private static Kind<QueueStats> queue(QueueMetric metric, @Nullable InternalNode node) {
         return new Kind<>(
                 metric.name(),
                 metric.counter(),
@@ -72,7 +73,7 @@ public final class Metric {
     }
 
     /** Returns the definitions of the metrics that each queue of this node has. */
-    static List<Kind<QueueStats>> queueKinds(@Nullable RaftNode node) {
+    static List<Kind<QueueStats>> queueKinds(@Nullable InternalNode node) {
         return QueueMetric.ALL.stream().map(metric -> queue(metric, node)).toList();
     }
 
@@ -144,7 +145,7 @@ public final class Metric {
     }
 
     /** Returns the live metrics of the node itself. */
-    static Stream<Metric> ofNode(RaftNode node, CounterBaselines baselines) {
+    static Stream<Metric> ofNode(InternalNode node, CounterBaselines baselines) {
         Supplier<NodeStatus> status = () -> {
             baselines.tryStart(); // whoever sees a ready node also sees all later changes counted
             return node.status();
@@ -152,13 +153,13 @@ public final class Metric {
         return NODE_METRICS.stream().map(kind -> kind.of(status, List.of()));
     }
 
-    static Stream<Metric> ofMember(RaftNode node, String id) {
+    static Stream<Metric> ofMember(InternalNode node, String id) {
         return MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, id), List.of("member", id)));
     }
 
     /** @param baselines what the counters count from */
     static Stream<Metric> ofQueue(
-            RaftNode node, String name, List<Kind<QueueStats>> kinds, CounterBaselines baselines) {
+            InternalNode node, String name, List<Kind<QueueStats>> kinds, CounterBaselines baselines) {
         List<String> labels = List.of("queue", name);
         Supplier<@Nullable QueueStats> stats = () -> node.queueStats(name);
         return kinds.stream()
@@ -176,13 +177,13 @@ public final class Metric {
     }
 
     /** Returns the current values of a queue's optional metrics, by {@link OptionalSeries#id}. */
-    static Map<String, Double> optionalValues(RaftNode node, String queue) {
+    static Map<String, Double> optionalValues(InternalNode node, String queue) {
         return OptionalSeries.of(node, queue).stream()
                 .collect(Collectors.toMap(
                         OptionalSeries::id, series -> series.value().getAsDouble()));
     }
 
-    private static @Nullable MemberStatus member(RaftNode node, String id) {
+    private static @Nullable MemberStatus member(InternalNode node, String id) {
         for (MemberStatus member : node.status().members()) {
             if (member.id().equals(id)) {
                 return member;
@@ -208,7 +209,7 @@ public final class Metric {
      */
     public static <M> Runnable follow(
             RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
-        var binding = new MetricsBinding<M>(node, register, remove, MetricsBinding.defaultLimit());
+        var binding = new MetricsBinding<M>(InternalNode.of(node), register, remove, MetricsBinding.defaultLimit());
         node.addListener(binding);
         binding.baselines.start();
         binding.sync();

@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueChanges;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ final class MetricsBinding<M> implements NodeListener {
     private static final int OPTIONAL_SERIES_PER_QUEUE = 5;
 
     final CounterBaselines baselines;
-    private final RaftNode node;
+    private final InternalNode node;
     private final Function<? super Metric, ? extends M> register;
     private final Consumer<? super M> remove;
     private final int limit;
@@ -77,7 +78,7 @@ final class MetricsBinding<M> implements NodeListener {
 
     /** @param limit the number of queues that get all metrics */
     MetricsBinding(
-            RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove, int limit) {
+            InternalNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove, int limit) {
         this.node = node;
         this.baselines = new CounterBaselines(node);
         this.register = register;
@@ -124,7 +125,7 @@ final class MetricsBinding<M> implements NodeListener {
 
     @GuardedBy("this")
     private void syncQueues() {
-        QueueChanges changes = QueueChanges.since(node, version);
+        QueueChanges changes = node.queueChanges(version);
         for (String queue : changes.deletedOf(ofQueues.keySet())) {
             removeAll(ofQueues.remove(queue));
             reduced.remove(queue);

@@ -67,6 +67,17 @@ public interface QueueProvider extends AutoCloseable {
      */
     void awaitReady(Duration timeout) throws InterruptedException;
 
+    /**
+     * Returns a component of this node or client. A wrapper should forward this method, because the HTTP adapter, JMX, the
+     * metrics and the Spring Boot starter find the library's own node with it. Thread-safe, and never blocks.
+     *
+     * @throws IllegalArgumentException if there is no component of this type
+     * @since 0.6.0
+     */
+    default <T> T unwrap(Class<T> type) {
+        throw new UnsupportedOperationException("unwrap");
+    }
+
     /** Closes all queues and workers of this provider gracefully, and releases its resources. Idempotent. */
     @Override
     void close();

@@ -167,10 +167,11 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * Returns a handle on the node's jgroups-raft protocols: {@code node.unwrap(RaftHandle.class)}. The handle reports
      * their leader, term, commit index and counters, and supports role listeners. Its {@code setAsync} takes only
      * RaftQueue's own command format. Unsupported methods throw an {@link UnsupportedOperationException} that names the
-     * alternative.
+     * alternative. A wrapper should forward this method: see {@link QueueProvider#unwrap}.
      *
      * @throws IllegalArgumentException if this node does not support the type
      */
+    @Override
     default <T> T unwrap(Class<T> type) {
         throw new UnsupportedOperationException("unwrap");
     }

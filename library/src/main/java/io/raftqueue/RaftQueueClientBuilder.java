@@ -86,7 +86,7 @@ public final class RaftQueueClientBuilder {
         this.maxMessageBytes = SetterChecks.once(
                 "maxMessageBytes",
                 this.maxMessageBytes,
-                SetterChecks.between("maxMessageBytes", 1, bytes, SizeLimit.MAX_BATCH_BYTES));
+                SetterChecks.between("maxMessageBytes", 1, bytes, SizeLimit.MAX_PAYLOAD_BYTES));
         return this;
     }
 

@@ -91,6 +91,7 @@ class ArchitectureTest {
                         API,
                         "io.raftqueue.codec..",
                         INTERNAL + "command..",
+                        INTERNAL + "settings..",
                         INTERNAL + "tls.."),
                 rule(INTERNAL + "wire.."),
                 rule(TIME),
@@ -259,6 +260,7 @@ class ArchitectureTest {
                         INTERNAL + "command..",
                         INTERNAL + "httpclient..",
                         INTERNAL + "settings..",
+                        INTERNAL + "tls..",
                         "com.fasterxml.jackson..",
                         "javax.crypto..",
                         "javax.net.ssl..",
@@ -467,7 +469,8 @@ class ArchitectureTest {
     /** The metrics report what the released records cannot carry, so they may also use the SPI. */
     @Test
     void onlyBuildersDependOnInternalPackages() {
-        DescribedPredicate<JavaClass> metrics = belongToAnyOf(Metric.class, MetricsBinding.class);
+        DescribedPredicate<JavaClass> metrics =
+                belongToAnyOf(Metric.class, MetricsBinding.class, CounterBaselines.class);
         noClasses()
                 .that(metrics)
                 .should()

@@ -34,7 +34,7 @@ class InterfaceParityTest {
                     "DeadLetters.delete",
                     "DeadLetters.size",
                     "DeadLetters.total"),
-            "HTTP and JMX read and change the settings through NodeSettings",
+            "HTTP and JMX read and change the settings through InternalNode",
             List.of("RaftNode.configureQueue", "RaftQueue.configure", "RaftQueue.settings", "RaftQueue.changeSettings"),
             "HTTP and JMX use the SPI, which lets them authorize the dead-letter queue",
             List.of("DeadLetters.redrive", "DeadLetters.browseMoved"),
@@ -146,7 +146,8 @@ class InterfaceParityTest {
      * delivery.
      */
     private static String name(String type, String method) {
-        String name = type.replace("Settlement", "Delivery") + "." + method.replaceFirst("Async$", "");
-        return name.equals("QueueChanges.since") ? "RaftNode.queues" : name; // the same list, incrementally
+        String name = type.replace("Settlement", "Delivery").replace("InternalNode", "RaftNode") + "."
+                + method.replaceFirst("Async$", "");
+        return name.equals("RaftNode.queueChanges") ? "RaftNode.queues" : name; // the same list, incrementally
     }
 }

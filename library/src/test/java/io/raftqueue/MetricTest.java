@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.spi.InternalNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -88,7 +89,7 @@ class MetricTest {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("first", PayloadCodec.string()).send("a");
             node.queue("second", PayloadCodec.string()).send("a");
-            var binding = new MetricsBinding<>(node, this::register, registry::remove, 1);
+            var binding = new MetricsBinding<>(InternalNode.of(node), this::register, registry::remove, 1);
             binding.sync();
             assertThat(registry)
                     .containsKeys(

@@ -8,7 +8,7 @@ import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.http.server.UndertowServer;
 import io.raftqueue.internal.http.sqs.SqsApi;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.net.InetSocketAddress;
@@ -162,7 +162,11 @@ public final class HttpAdapterBuilder {
         HostPort listen =
                 HostPort.parse("address", address == null ? "localhost:3000" : address, HostPort.Use.BIND_ANY_PORT);
         InetSocketAddress socketAddress = resolve(listen);
-        NodeTls nodeTls = NodeInternals.of(node).tls();
+        InternalNode served = InternalNode.of(node);
+        NodeTls peerTls = served.tls();
+        // The clients of a wrapped node use plain HTTP unless tls() is set, because earlier releases inherited nothing
+        // there.
+        NodeTls nodeTls = served.isWrapped() ? null : peerTls;
         boolean encrypted = tlsOverridden == null ? nodeTls != null : tls != null;
         boolean prefers =
                 tlsOverridden == null ? nodeTls != null && nodeTls.allowsPlaintext() : tls != null && tls.prefers();
@@ -187,8 +191,8 @@ public final class HttpAdapterBuilder {
         }
         CurrentAccess clients = access == null ? null : new CurrentAccess(access);
         NodeTls serverTls = tls == null ? null : NodeTls.ofServer(tls);
-        if (clients != null && nodeTls != null) {
-            nodeTls.lockOut(clients::refuses);
+        if (clients != null && peerTls != null) {
+            peerTls.lockOut(clients::refuses);
         }
         Limits limits = Limits.defaults(bodyLimit == null ? Limits.DEFAULT_BODY_BYTES : bodyLimit);
         return new HttpAdapter(UndertowServer.start(
@@ -198,6 +202,6 @@ public final class HttpAdapterBuilder {
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
                 new AccessControl(clients, tlsOverridden == null ? nodeTls : serverTls, serverTls != null),
-                List.of(new RestApi(node), new SqsApi(node))));
+                List.of(new RestApi(served), new SqsApi(served))));
     }
 }

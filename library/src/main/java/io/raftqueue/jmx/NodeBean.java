@@ -4,9 +4,8 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeMXBean} on top of the public API. */
-record NodeBean(RaftNode node) implements NodeMXBean {
+record NodeBean(InternalNode node) implements NodeMXBean {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private NodeStatus status() {
@@ -126,7 +125,7 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     @Override
     public int getQueueCount() {
-        return NodeInternals.queueCount(node);
+        return node.queueCount();
     }
 
     @Override
@@ -156,13 +155,13 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     private String state(QueueStats queue) {
         var state = new StringJoiner(", ");
-        if (NodeInternals.of(node).isTopic(queue.name())) {
+        if (node.isTopic(queue.name())) {
             state.add("topic");
         }
         if (queue.settings().paused()) {
             state.add("paused");
         }
-        if (!NodeInternals.of(node).runningRedrives(queue.name()).isEmpty()) {
+        if (!node.runningRedrives(queue.name()).isEmpty()) {
             state.add("redriving");
         }
         return state.toString();

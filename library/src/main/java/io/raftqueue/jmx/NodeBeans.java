@@ -3,7 +3,7 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueChanges;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ public final class NodeBeans implements AutoCloseable {
     private static final MBeanNotificationInfo QUEUE_FULL =
             NotificationSender.info("queue.full", "A send was rejected because the queue is at its limit");
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final Registry registry = new Registry();
     private final NodeNotifications events;
     /** Registers the queue beans and samples their rates. */
@@ -60,7 +60,7 @@ public final class NodeBeans implements AutoCloseable {
     /** A registered queue bean and its name. */
     private record Registration(ObjectName name, QueueBean bean, NotificationSender sender) {}
 
-    private NodeBeans(RaftNode node) {
+    private NodeBeans(InternalNode node) {
         this.node = node;
         this.events = new NodeNotifications(node.id(), this::queuesChanged, this::queueFull);
         this.scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -72,7 +72,7 @@ public final class NodeBeans implements AutoCloseable {
 
     /** Registers the beans of the node. A failure is logged as a warning, and does not affect the node. */
     public static NodeBeans register(RaftNode node) {
-        var beans = new NodeBeans(node);
+        var beans = new NodeBeans(InternalNode.of(node));
         beans.open();
         return beans;
     }
@@ -91,7 +91,7 @@ public final class NodeBeans implements AutoCloseable {
 
     @GuardedBy("this")
     private void registerProtocols(ObjectName nodeName) {
-        for (var protocol : NodeInternals.of(node).protocolBeans().entrySet()) {
+        for (var protocol : node.protocolBeans().entrySet()) {
             ObjectName registered = registry.register(
                     protocol.getValue(),
                     childName(nodeName, "type=Protocol", "protocol=" + Registry.value(protocol.getKey())));
@@ -115,7 +115,7 @@ public final class NodeBeans implements AutoCloseable {
             return;
         }
         try {
-            apply(QueueChanges.since(node, version), name);
+            apply(node.queueChanges(version), name);
         } catch (RuntimeException
                 | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
             LOG.warn("could not update the queue beans; retrying in a second", e);
@@ -163,7 +163,7 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     private String describeRefusal(String queue) {
-        return NodeInternals.of(node).hasRoomButLimitsTenants(queue)
+        return node.hasRoomButLimitsTenants(queue)
                 ? "queue " + queue + " refuses sends that would exceed a limit: its operation tenants shows who has"
                         + " reached tenantMaxMessages"
                 : "queue " + queue + " is full: sends are refused";

@@ -5,7 +5,6 @@ import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
@@ -17,12 +16,10 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.FilterText;
@@ -50,13 +47,13 @@ final class QueueBean implements QueueMXBean {
     private static final int DEFAULT_ROWS = 100;
     private static final Pattern NAME_SEPARATOR = Pattern.compile("[,;\\s]+");
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final String name;
     private final Rate sendRate = new Rate();
     private final Rate takeRate = new Rate();
     private final Rate ackRate = new Rate();
 
-    QueueBean(RaftNode node, String name) {
+    QueueBean(InternalNode node, String name) {
         this.node = node;
         this.name = name;
     }
@@ -190,12 +187,12 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long getOutcomesKept() {
-        return NodeInternals.of(node).outcomesKept(name);
+        return node.outcomesKept(name);
     }
 
     @Override
     public long getOutcomesForgotten() {
-        return NodeInternals.of(node).outcomesForgotten(name);
+        return node.outcomesForgotten(name);
     }
 
     @Override
@@ -249,7 +246,7 @@ final class QueueBean implements QueueMXBean {
         QueueStats stats = node.queueStats(name);
         Map<String, String> settings = new LinkedHashMap<>();
         if (stats != null) {
-            QueueDefinition definition = NodeSettings.of(node).definition(stats);
+            QueueDefinition definition = node.definition(stats);
             definition.shown().forEach(setting -> settings.put(setting.name(), definition.text(setting)));
         }
         return settings;
@@ -327,16 +324,16 @@ final class QueueBean implements QueueMXBean {
         MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(name));
         if (moved != null) {
             CurrentCaller.authorize(Operation.BROWSE, name, moved.holder());
-            moved.scan(node.queue(moved.holder(), PayloadCodec.raw()), dead -> visitor.test(dead, moved.holder()));
+            moved.scan(
+                    node, node.queue(moved.holder(), PayloadCodec.raw()), dead -> visitor.test(dead, moved.holder()));
         }
     }
 
     /** Passes the dead letters in the queue itself to the visitor, until it returns false. It ends even if more keep dying. */
     private void scanOwn(Predicate<MessageStatus<EncodedMessage>> visitor) {
         var unused = queue().size(); // a read barrier
-        BulkOperations bulk = BulkOperations.of(node);
-        long end = bulk.nextMessageId(name);
-        bulk.scan(queue(), Set.of(MessageState.DEAD), 0, dead -> dead.message().id() < end && visitor.test(dead));
+        long end = node.nextMessageId(queue());
+        node.scan(queue(), Set.of(MessageState.DEAD), 0, dead -> dead.message().id() < end && visitor.test(dead));
     }
 
     private static int limit(int n) {
@@ -370,7 +367,7 @@ final class QueueBean implements QueueMXBean {
         String contentType = MessageJson.contentType(null, bytes);
         var message = new EncodedMessage(0, bytes, contentType, Map.of(), Instant.EPOCH, null);
         long id = PlainErrors.call(() -> queue().send(message));
-        boolean stored = !NodeInternals.of(node).isTopic(name);
+        boolean stored = !node.isTopic(name);
         return "message " + id + (stored ? " is in queue " : " is published to topic ") + name + ", as " + contentType;
     }
 
@@ -400,9 +397,8 @@ final class QueueBean implements QueueMXBean {
 
     private String start(RedriveOptions options) {
         Consumer<String> authorize = other -> CurrentCaller.authorize(Operation.MANAGE, name, other);
-        return PlainErrors.call(() -> BulkOperations.of(node)
-                .startRedrive(queue(), options, authorize)
-                .toString());
+        return PlainErrors.call(
+                () -> node.startRedrive(queue(), options, authorize).toString());
     }
 
     @Override
@@ -603,7 +599,7 @@ final class QueueBean implements QueueMXBean {
     private void change(QueueSetting setting, String value) {
         Map<String, String> values = Map.of(setting.name(), setting.checked(value));
         CurrentCaller.authorize(Operation.CONFIGURE, name, values.get("deadLetterQueue"));
-        PlainErrors.join(() -> NodeSettings.of(node).changeSettings(name, values, null));
+        PlainErrors.join(() -> node.changeSettings(name, values, null));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.raftqueue.testing;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.member.TimeSkip;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.SkippingClock;
 import java.time.Duration;
@@ -43,7 +44,7 @@ public final class TestClock {
      *     {@link TestCluster#clock()}
      */
     public static TestClock of(RaftNode temporary) {
-        if (temporary instanceof MemberNode node
+        if (InternalNode.behind(temporary) instanceof MemberNode node
                 && node.clock() instanceof SkippingClock skipping
                 && node.status().members().size() <= 1) {
             return new TestClock(skipping, () -> List.of(node));

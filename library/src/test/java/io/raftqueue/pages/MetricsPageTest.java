@@ -7,6 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -38,7 +39,7 @@ class MetricsPageTest {
             node.queue("orders", PayloadCodec.string()).changeSettings(Map.of("keepOutcomes", "1h"));
             await().until(() -> !node.queues().isEmpty());
             // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
-            String exposed = new PrometheusExporter(node, Map.of(200, 1L), Map.of("plain", 0L))
+            String exposed = new PrometheusExporter(InternalNode.of(node), Map.of(200, 1L), Map.of("plain", 0L))
                     .pieces(List.of(node.queues())).stream().map(Supplier::get).collect(Collectors.joining());
 
             assertThat(exposed.lines().filter(line -> line.startsWith(TYPE)).map(line -> line.substring(TYPE.length())))

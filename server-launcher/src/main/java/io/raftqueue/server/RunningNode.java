@@ -8,7 +8,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.HttpAdapterBuilder;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -77,7 +77,7 @@ record RunningNode(
         if (protection.jmxPort() == 0) {
             return null;
         }
-        NodeTls tls = Objects.requireNonNull(NodeInternals.of(node).tls());
+        NodeTls tls = Objects.requireNonNull(InternalNode.of(node).tls());
         try {
             return JmxPort.open(
                     protection.jmxPort(),

@@ -7,6 +7,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.spring.AnnotatedMethods.Found;
 import io.raftqueue.spring.ListenerMethod.Parameter;
@@ -201,7 +202,9 @@ final class ListenerScanner {
 
     /** A test may advance the clock of a temporary node. */
     private InstantSource clock() {
-        return provider instanceof ReplicatedNode node ? node.clock()::instant : InstantSource.system();
+        return InternalNode.behind(provider) instanceof ReplicatedNode node
+                ? node.clock()::instant
+                : InstantSource.system();
     }
 
     /** A run that reached {@code maxRun} would be repeated beside itself. A customizer that interrupts it there needs a limit. */

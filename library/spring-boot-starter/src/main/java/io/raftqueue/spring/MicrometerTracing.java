@@ -5,7 +5,7 @@ import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.Tracing;
-import io.raftqueue.internal.spi.TraceControl;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -34,8 +34,10 @@ class MicrometerTracing {
         return () -> {
             Tracer tracer = tracers.getIfUnique();
             Propagator propagator = propagators.getIfUnique();
-            if (tracer != null && propagator != null && provider.getIfUnique() instanceof TraceControl control) {
-                control.defaultTracing(
+            QueueProvider unique = tracer == null ? null : provider.getIfUnique();
+            InternalNode node = unique == null ? null : InternalNode.behind(unique);
+            if (tracer != null && propagator != null && node != null) {
+                node.defaultTracing(
                         new Tracing(headers -> inject(tracer, propagator, headers), headers -> open(tracer, headers)));
             }
         };

@@ -7,7 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.spi.RawQueues;
 import java.time.Duration;
@@ -39,7 +39,7 @@ final class QueueHealth {
     record Report(Status status, Map<String, Object> details) {}
 
     QueueHealth(QueueProvider provider, QueueConfigurer configurer) {
-        this.provider = provider;
+        this.provider = provider instanceof RaftNode node ? InternalNode.of(node) : provider;
         this.configurer = configurer;
     }
 
@@ -92,10 +92,10 @@ final class QueueHealth {
 
     /** The status stays: other queues keep working, and the consumers of this instance may be what drains the queue. */
     private Report withHeapRefusals(Report report) {
-        if (!(provider instanceof RaftNode node)) {
+        if (!(provider instanceof InternalNode node)) {
             return report;
         }
-        NodeInternals internals = NodeInternals.of(node);
+
         List<QueueStats> queues = node.queues();
         Map<String, Object> details = new LinkedHashMap<>(report.details());
         addRefusal(details, "refusedLeases", "new leases", queues, QueueStats::leasesRefused);
@@ -104,8 +104,8 @@ final class QueueHealth {
                 "refusedSends",
                 "sends with a delay, group, priority, name, tenant or key",
                 queues,
-                queue -> internals.refusesSends(queue.name()));
-        List<String> tenants = refusedTenants(internals);
+                queue -> node.refusesSends(queue.name()));
+        List<String> tenants = refusedTenants(node);
         if (!tenants.isEmpty()) {
             details.put("refusedTenants", tenants);
         }
@@ -113,16 +113,15 @@ final class QueueHealth {
     }
 
     /** Looks at the longest queues that have tenants. A node that does not answer in time shows that in its status. */
-    private static List<String> refusedTenants(NodeInternals internals) {
-        RawQueues raw = internals.rawQueues();
+    private static List<String> refusedTenants(InternalNode node) {
+        RawQueues raw = node.rawQueues();
         List<CompletableFuture<List<String>>> lookups = (raw == null ? List.<ReplicatedQueueStats>of() : raw.allStats())
                 .stream()
                         .filter(queue -> queue.deliveries().tenants() > 0)
                         .sorted(Comparator.comparingLong(
                                 queue -> -queue.depth() - queue.deliveries().delayed()))
                         .limit(MAX_NAMED_QUEUES)
-                        .map(queue -> internals
-                                .largestTenants(queue.name())
+                        .map(queue -> node.largestTenants(queue.name())
                                 .thenApply(largest -> describeRefused(queue.name(), largest))
                                 .completeOnTimeout(List.of(), TENANTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                                 .exceptionally(stopped -> List.of()))

@@ -19,13 +19,9 @@ import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
-import io.raftqueue.internal.settings.NodeSettings;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
-import io.raftqueue.internal.spi.RequestViews;
-import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -42,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * A node that is a member of the cluster. Adds what needs a local {@link Replica} to the queue calls that it inherits. It
  * repeats its interfaces for applications that wrap a node in a proxy of {@code getClass().getInterfaces()}.
  */
-public final class MemberNode extends ReplicatedNode
-        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings {
+public final class MemberNode extends ReplicatedNode implements RaftNode, InternalNode {
     final Replica replica;
     private final NodeOptions options;
     private final OriginScans originScans;
@@ -146,14 +141,14 @@ public final class MemberNode extends ReplicatedNode
     @Override
     public int queueCount() {
         QueueStatsTable table = replica.queueStatsTable();
-        return table == null ? -1 : table.size();
+        return table == null ? super.queueCount() : table.size();
     }
 
     @Override
-    public @Nullable QueueChanges queueChanges(long version) {
+    public QueueChanges queueChanges(long version) {
         QueueStatsTable table = replica.queueStatsTable();
         if (table == null) {
-            return null;
+            return super.queueChanges(version);
         }
         QueueStatsTable.Changes changes = table.changesSince(version);
         return new QueueChanges(
@@ -205,9 +200,6 @@ public final class MemberNode extends ReplicatedNode
     @Override
     public <T> T unwrap(Class<T> type) {
         T inner = replica.unwrap(type, threads);
-        if (inner == null) {
-            throw cannotUnwrap(type);
-        }
-        return inner;
+        return inner == null ? super.unwrap(type) : inner;
     }
 }

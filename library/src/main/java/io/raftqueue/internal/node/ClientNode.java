@@ -7,15 +7,19 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.ClientEndpoint;
+import io.raftqueue.internal.spi.MovedDeadLetters;
+import io.raftqueue.internal.tls.NodeTls;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The node behind a client's queues, which expose it by {@link RaftQueue#node}. It cannot administer the cluster. */
 final class ClientNode extends ReplicatedNode {
@@ -58,6 +62,31 @@ final class ClientNode extends ReplicatedNode {
     }
 
     @Override
+    public boolean refusesSends(String queue) {
+        return false;
+    }
+
+    @Override
+    public CompletableFuture<List<TenantStats>> largestTenants(String queue) {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public long countMoved(MovedDeadLetters moved) {
+        return -1;
+    }
+
+    @Override
+    public @Nullable NodeTls tls() {
+        return null;
+    }
+
+    @Override
+    public Map<String, Object> protocolBeans() {
+        return Map.of();
+    }
+
+    @Override
     protected OutcomeSource outcomeSource() {
         return remote;
     }
@@ -93,11 +122,6 @@ final class ClientNode extends ReplicatedNode {
     @Override
     protected void writeBackup(OutputStream to) {
         throw notAMember();
-    }
-
-    @Override
-    public <T> T unwrap(Class<T> type) {
-        throw cannotUnwrap(type);
     }
 
     private static UnsupportedOperationException notAMember() {

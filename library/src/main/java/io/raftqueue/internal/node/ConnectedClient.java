@@ -11,7 +11,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.client.RemoteBackend;
-import io.raftqueue.internal.spi.TraceControl;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -23,11 +22,11 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The client implementation: a {@link ClientNode}, whose backend sends requests to remote servers. */
-public final class ConnectedClient implements RaftQueueClient, TraceControl {
+public final class ConnectedClient implements RaftQueueClient {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     private final ClientNode node;
-    private final RemoteBackend replica;
+    private final RemoteBackend backend;
 
     /**
      * See {@link io.raftqueue.RaftQueueClientBuilder}.
@@ -43,8 +42,8 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
             int maxBatchBytes,
             Clock clock) {
         String name = "client" + COUNT.incrementAndGet();
-        this.replica = new RemoteBackend(name, deadline, servers, tls, token, clock);
-        this.node = new ClientNode(replica, new CallLimits(deadline, maxMessageBytes, maxBatchBytes));
+        this.backend = new RemoteBackend(name, deadline, servers, tls, token, clock);
+        this.node = new ClientNode(backend, new CallLimits(deadline, maxMessageBytes, maxBatchBytes));
     }
 
     /** See {@link ReplicatedNode#tracing}. */
@@ -53,8 +52,8 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
     }
 
     @Override
-    public void defaultTracing(Tracing tracing) {
-        node.defaultTracing(tracing);
+    public <T> T unwrap(Class<T> type) {
+        return node.unwrap(type);
     }
 
     @Override
@@ -70,7 +69,7 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
     @Override
     public List<QueueStats> queues() {
         node.checkRunning();
-        Calls.await(replica.refreshAllStats());
+        Calls.await(backend.refreshAllStats());
         return node.queues();
     }
 
@@ -101,6 +100,6 @@ public final class ConnectedClient implements RaftQueueClient, TraceControl {
 
     @Override
     public String toString() {
-        return replica.describeState();
+        return backend.describeState();
     }
 }

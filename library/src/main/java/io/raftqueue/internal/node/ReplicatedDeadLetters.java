@@ -69,7 +69,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(queue.name()));
         var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, node.clock);
         if (moved != null && limit > 0) {
-            moved.scan(node.queue(moved.holder(), PayloadCodec.raw()).withTimeout(queue.timeout()), dead -> {
+            moved.scan(node, node.queue(moved.holder(), PayloadCodec.raw()).withTimeout(queue.timeout()), dead -> {
                 results.add(() -> decoded(dead, moved.holder()));
                 return results.size() < limit;
             });

@@ -41,16 +41,11 @@ import io.raftqueue.internal.node.fetch.LocalConsumers;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.node.worker.Workers;
-import io.raftqueue.internal.settings.NodeSettings;
-import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
-import io.raftqueue.internal.spi.BulkOperations;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
-import io.raftqueue.internal.spi.RequestViews;
-import io.raftqueue.internal.spi.TraceControl;
-import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.Clock;
@@ -82,8 +77,7 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link RaftNode} that needs only a {@link QueueBackend}, and so is the same for a member and a client.
  * Owns the queue handles, waiting callers, listeners and callback threads. Subclasses add status and administration.
  */
-public abstract class ReplicatedNode
-        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings, TraceControl {
+public abstract class ReplicatedNode implements InternalNode {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -236,8 +230,8 @@ public abstract class ReplicatedNode
     }
 
     @Override
-    public long nextMessageId(String queue) {
-        ReplicatedQueueStats stats = backend.queueStats(queue);
+    public long nextMessageId(RaftQueue<?> queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue.name());
         return stats == null ? 1 : stats.nextId();
     }
 
@@ -252,8 +246,28 @@ public abstract class ReplicatedNode
     }
 
     @Override
-    public boolean canRedrive() {
-        return backend.supports(Feature.REDRIVES);
+    public boolean supports(Feature feature) {
+        return backend.supports(feature);
+    }
+
+    @Override
+    public boolean isWrapped() {
+        return false;
+    }
+
+    @Override
+    public boolean owns(RaftQueue<?> queue) {
+        return queue instanceof ReplicatedQueue<?> own && own.node == this;
+    }
+
+    @Override
+    public int queueCount() {
+        return backend.allQueueStats().size();
+    }
+
+    @Override
+    public QueueChanges queueChanges(long version) {
+        return QueueChanges.all(queues());
     }
 
     @Override
@@ -467,9 +481,8 @@ public abstract class ReplicatedNode
     }
 
     @Override
-    public QueueDefinition definition(QueueStats queue) {
-        ReplicatedQueueStats stats = backend.queueStats(queue.name());
-        return stats == null ? QueueDefinition.of(queue.settings()) : QueueDefinition.of(stats);
+    public @Nullable ReplicatedQueueStats replicatedStats(String queue) {
+        return backend.queueStats(queue);
     }
 
     @Override
@@ -494,9 +507,12 @@ public abstract class ReplicatedNode
     /** Takes a snapshot, and writes it with its messages. */
     protected abstract void writeBackup(OutputStream to) throws IOException, InterruptedException;
 
-    /** Returns the exception for a type that {@link #unwrap} does not support. */
-    protected final IllegalArgumentException cannotUnwrap(Class<?> type) {
-        return new IllegalArgumentException(
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        if (type == InternalNode.class) {
+            return type.cast(this);
+        }
+        throw new IllegalArgumentException(
                 this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");
     }
 

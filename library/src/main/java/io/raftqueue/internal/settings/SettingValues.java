@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,14 @@ import org.jspecify.annotations.Nullable;
  * no components, so a new setting needs no change here.
  */
 public final class SettingValues {
+
     private SettingValues() {}
+
+    /** Whether {@link QueueSettings} has the setting of this name. */
+    public static boolean isPublic(String setting) {
+        return Stream.of(QueueSettings.class.getRecordComponents())
+                .anyMatch(component -> component.getName().equals(setting));
+    }
 
     public static QueueSettings toPublic(Settings settings) {
         return new QueueSettings(

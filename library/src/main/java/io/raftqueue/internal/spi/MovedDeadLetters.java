@@ -3,7 +3,6 @@ package io.raftqueue.internal.spi;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.command.Origin;
@@ -31,12 +30,12 @@ public record MovedDeadLetters(String source, String holder) {
      * Returns their number for a queue. A move counts at once, and other changes once the node has read the dead-letter queue
      * again. Never blocks.
      */
-    public static long count(QueueStats source, RaftNode node) {
+    public static long count(QueueStats source, InternalNode node) {
         MovedDeadLetters moved = of(source);
         if (moved == null) {
             return 0;
         }
-        long counted = NodeInternals.of(node).countMoved(moved);
+        long counted = node.countMoved(moved);
         if (counted >= 0) {
             return counted;
         }
@@ -66,11 +65,14 @@ public record MovedDeadLetters(String source, String holder) {
     }
 
     /** Passes those that exist now to the visitor, in id order, until it returns false. Blocks. */
-    public void scan(RaftQueue<EncodedMessage> holderQueue, Predicate<MessageStatus<EncodedMessage>> visitor) {
+    public void scan(
+            InternalNode node,
+            RaftQueue<EncodedMessage> holderQueue,
+            Predicate<MessageStatus<EncodedMessage>> visitor) {
+
         var unused = holderQueue.size(); // a read barrier
-        BulkOperations bulk = BulkOperations.of(holderQueue.node());
-        long end = bulk.nextMessageId(holder);
-        bulk.scan(holderQueue, STATES, 0, status -> {
+        long end = node.nextMessageId(holderQueue);
+        node.scan(holderQueue, STATES, 0, status -> {
             MessageStatus<EncodedMessage> dead = view(status);
             return status.message().id() < end && (dead == null || visitor.test(dead));
         });

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.spi;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.command.TopicStats;
@@ -16,28 +15,27 @@ import java.util.function.DoubleSupplier;
  */
 public record OptionalSeries(OptionalMetric<?> metric, List<String> labels, DoubleSupplier value) {
     /** Returns the series that a queue has now. */
-    public static List<OptionalSeries> of(RaftNode node, String queue) {
-        NodeInternals internals = NodeInternals.of(node);
-        List<OptionalSeries> all = new ArrayList<>(ofTopic(internals, queue));
-        if (internals.outcomeStats(queue) != null) {
+    public static List<OptionalSeries> of(InternalNode node, String queue) {
+        List<OptionalSeries> all = new ArrayList<>(ofTopic(node, queue));
+        if (node.outcomeStats(queue) != null) {
             OptionalMetric.OF_OUTCOMES.forEach(metric ->
                     all.add(new OptionalSeries(metric, List.of("queue", queue), () -> {
-                        OutcomeStats now = internals.outcomeStats(queue);
+                        OutcomeStats now = node.outcomeStats(queue);
                         return now == null ? Double.NaN : metric.value().applyAsDouble(now);
                     })));
         }
         return all;
     }
 
-    private static List<OptionalSeries> ofTopic(NodeInternals internals, String topic) {
-        List<SubscriberStats> subscribers = internals.topic(topic).subscribers();
+    private static List<OptionalSeries> ofTopic(InternalNode node, String topic) {
+        List<SubscriberStats> subscribers = node.topic(topic).subscribers();
         if (subscribers.isEmpty()) {
             return List.of();
         }
         List<OptionalSeries> all = new ArrayList<>();
         for (OptionalMetric<TopicStats> metric : OptionalMetric.OF_TOPIC) {
             all.add(new OptionalSeries(metric, List.of("topic", topic), () -> {
-                TopicStats now = internals.topic(topic);
+                TopicStats now = node.topic(topic);
                 return now.subscribers().isEmpty() ? Double.NaN : metric.value().applyAsDouble(now);
             }));
         }
@@ -47,7 +45,7 @@ public record OptionalSeries(OptionalMetric<?> metric, List<String> labels, Doub
             OptionalMetric.OF_SUBSCRIPTION.forEach(metric -> all.add(new OptionalSeries(
                     metric,
                     labels,
-                    () -> internals.subscribers(topic).stream()
+                    () -> node.subscribers(topic).stream()
                             .filter(report -> report.stats().queue().equals(queue))
                             .mapToDouble(metric.value())
                             .findFirst()

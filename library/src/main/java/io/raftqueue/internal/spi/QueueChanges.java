@@ -10,20 +10,15 @@ import java.util.stream.Collectors;
  * What happened to the queues of a node since an observer last looked. It costs nothing for idle queues, unlike
  * {@link RaftNode#queues}.
  *
- * @param version the argument of the next call of {@link #since}
+ * @param version the argument of the next call of {@link InternalNode#queueChanges}
  * @param changed the queues that were created, or whose replicated stats changed
  * @param deleted the queues that no longer exist
  * @param complete whether {@code changed} has all queues. Any other is then deleted, although it is not listed
  */
 public record QueueChanges(long version, List<QueueStats> changed, List<String> deleted, boolean complete) {
-    /**
-     * Returns the changes after a version, or all queues if the node does not track changes.
-     *
-     * @param version that of the previous result, or 0 for all queues
-     */
-    public static QueueChanges since(RaftNode node, long version) {
-        QueueChanges changes = NodeInternals.of(node).queueChanges(version);
-        return changes != null ? changes : new QueueChanges(0, node.queues(), List.of(), true);
+    /** Returns the result of a node that does not track changes. */
+    public static QueueChanges all(List<QueueStats> queues) {
+        return new QueueChanges(0, queues, List.of(), true);
     }
 
     /** Returns those of the observer's queues that no longer exist. */

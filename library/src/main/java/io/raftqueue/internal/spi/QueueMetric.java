@@ -1,7 +1,6 @@
 package io.raftqueue.internal.spi;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RateLimit;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
@@ -16,7 +15,7 @@ public record QueueMetric(String name, String description, Reader reader) {
          *
          * @param node the node that reported the stats, if it is at hand
          */
-        double read(QueueStats queue, @Nullable RaftNode node);
+        double read(QueueStats queue, @Nullable InternalNode node);
     }
 
     /** What helps a queue that has used up its share of the heap. */
@@ -123,9 +122,9 @@ public record QueueMetric(String name, String description, Reader reader) {
         return limit == null ? 0 : 1000.0 * limit.messages() / limit.period().toMillis();
     }
 
-    private static double sendsRefused(QueueStats queue, @Nullable RaftNode node) {
-        if (node instanceof NodeInternals internals) {
-            return internals.refusesSends(queue.name()) ? 1 : 0;
+    private static double sendsRefused(QueueStats queue, @Nullable InternalNode node) {
+        if (node != null && node.rawQueues() != null) {
+            return node.refusesSends(queue.name()) ? 1 : 0;
         }
         return Double.NaN;
     }

@@ -1,6 +1,6 @@
 /**
- * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals} for its
- * components, {@code RequestViews}, {@code BulkOperations} and {@code WorkerControl} for its queues,
+ * What a node offers to the servers in front of it beyond the public API: {@code InternalNode} for its
+ * components and queues, with {@code WrappedNode} for the wrappers of applications,
  * {@code QueueChanges} for those who observe them, {@code ResultCodecs} for those who encode results, and
  * {@code RefusedRequest} for the errors of numbered requests.
  */

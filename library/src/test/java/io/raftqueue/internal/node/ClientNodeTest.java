@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MembershipException;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ class ClientNodeTest {
                 () -> node.remove("other", false, WAIT).join(),
                 () -> node.snapshot().join(),
                 () -> node.backup(OutputStream.nullOutputStream()),
-                () -> NodeInternals.of(node).clientService());
+                () -> InternalNode.of(node).clientService());
         assertThat(calls)
                 .allSatisfy(call -> assertThatThrownBy(call)
                         .isInstanceOf(UnsupportedOperationException.class)

@@ -16,7 +16,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.testing.TestClock;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -99,7 +99,7 @@ class ClusterOutcomesTest {
             job.ack();
 
             assertThat(queue.outcome(id).state()).isEqualTo(State.UNKNOWN);
-            assertThat(NodeInternals.of(node)
+            assertThat(InternalNode.of(node)
                             .rawQueues()
                             .stats("jobs")
                             .outcomes()

@@ -9,7 +9,7 @@ import io.raftqueue.Transport;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.LoggedLines;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
@@ -211,7 +211,7 @@ class RaftPortAuthenticationTest {
         try (Socket socket = dial(context(SHOP.member("node02")))) {
             socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, 7));
             assertThat(socket.getInputStream().read()).isPositive();
-            NodeInternals.of(node).tls().lockOut(id -> id.equals("node02"));
+            InternalNode.of(node).tls().lockOut(id -> id.equals("node02"));
             assertThat(isClosedByPeer(socket)).isTrue();
         }
         assertRejected(SHOP.member("node02"), "the certificate for urn:raftqueue:shop:node02 is locked out");

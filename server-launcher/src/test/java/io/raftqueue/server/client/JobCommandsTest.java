@@ -11,7 +11,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.settings.QueueDefinition;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -198,7 +198,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
             old.queue(name, PayloadCodec.raw()).send(message("waiting", reserved), named.priority(5));
 
             // The target sorts after its source, and so follows it in the export.
-            RawQueues raw = Objects.requireNonNull(NodeInternals.of(old).rawQueues());
+            RawQueues raw = Objects.requireNonNull(InternalNode.of(old).rawQueues());
             raw.create(fifo + "-dead", new RawQueues.Change(Map.of(Setting.FIFO, 1L), null, Map.of(), Set.of()))
                     .join();
             raw.create(
@@ -225,7 +225,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
         assertThat(describe(name)).containsExactlyInAnyOrder("leased {}", "waiting " + headers);
         assertThat(describe(name + ".dead")).hasSize(2);
         assertThat(queue.leaseAsync(Duration.ofSeconds(30)).join().payload()).isEqualTo("waiting");
-        RawQueues raw = Objects.requireNonNull(NodeInternals.of(node).rawQueues());
+        RawQueues raw = Objects.requireNonNull(InternalNode.of(node).rawQueues());
         definitions.forEach((queueName, definition) ->
                 assertThat(QueueDefinition.of(raw.stats(queueName))).isEqualTo(definition));
     }

@@ -17,7 +17,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.CurrentAccess;
 import io.raftqueue.internal.replica.LoggedLines;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.server.jmx.EveryInterface.Outcome;
 import java.io.IOException;
@@ -423,7 +423,7 @@ class SameAccessEverywhereTest {
     }
 
     private static void endLease(Subject subject) {
-        NodeInternals.of(server.node)
+        InternalNode.of(server.node)
                 .rawQueues()
                 .setLease(subject.name, List.of(subject.receipt), Duration.ZERO, RawQueues.Accept.LATEST)
                 .join();

@@ -2,11 +2,9 @@ package io.raftqueue.internal.http.monitoring;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,11 +17,11 @@ final class DeliveryLimits {
     /** A busy queue has tokens for a moment after each refill, which must not make the answer flicker. */
     static final long RATE_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final LongSupplier nanoTime;
     private final Map<String, Long> exhaustedAt = new ConcurrentHashMap<>();
 
-    DeliveryLimits(RaftNode node, LongSupplier nanoTime) {
+    DeliveryLimits(InternalNode node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
     }
@@ -58,8 +56,7 @@ final class DeliveryLimits {
     }
 
     private boolean isRateExhausted(String queue) {
-        RawQueues raw = NodeInternals.of(node).rawQueues();
-        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
+        ReplicatedQueueStats stats = node.replicatedStats(queue);
         return stats != null
                 && stats.settings().get(Setting.RATE_MESSAGES) > 0
                 && stats.deliveries().tokens() == 0;

@@ -3,7 +3,6 @@ package io.raftqueue.internal.http.monitoring;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.SubscriberReport;
@@ -13,8 +12,8 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.NodeInternals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
-public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics diagnostics) {
+public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics diagnostics) {
     public Response respond(Uri uri, Principal principal) {
         uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
         return Response.json(200, JsonText.object(json -> write(json, uri, principal)))
@@ -94,7 +93,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             writeQueue(out, queue);
             out.writeBooleanField("full", QueueHealth.isFull(queue) && !topics.isTopic(queue));
             if (topics.isTopic(queue)) {
-                writeTopic(out, NodeInternals.of(node).topic(queue.name()), topics.subscribers(queue));
+                writeTopic(out, node.topic(queue.name()), topics.subscribers(queue));
             }
             if (seesDeadLetterQueue(principal, queue)) {
                 out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
@@ -159,7 +158,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
     }
 
     private boolean refusesSends(QueueStats queue) {
-        return NodeInternals.of(node).refusesSends(queue.name());
+        return node.refusesSends(queue.name());
     }
 
     private void writeQueue(JsonGenerator json, QueueStats queue) throws IOException {
@@ -188,7 +187,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         if (diagnostics.usesTenants(queue)) {
             json.writeBooleanField("usesTenants", true);
         }
-        writeRedrives(json, NodeInternals.of(node).runningRedrives(queue.name()));
+        writeRedrives(json, node.runningRedrives(queue.name()));
     }
 
     /** Leaves out the filters, which may be long. */

@@ -4,11 +4,10 @@ import io.raftqueue.Histogram;
 import io.raftqueue.Metric;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TopicStats;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.QueueMetric;
 import java.lang.management.ManagementFactory;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Renders the stats of a node in the Prometheus text format, in pieces, because each queue takes over 1 KB. */
 public final class PrometheusExporter {
-    private final RaftNode node;
+    private final InternalNode node;
     private final NodeStatus status;
     private final Map<Integer, Long> responses;
     private final Map<String, Long> insecureRequests;
@@ -35,7 +34,7 @@ public final class PrometheusExporter {
      * @param responses the number of responses of this server, by status
      * @param insecureRequests see {@code AccessControl.insecureRequests()}
      */
-    public PrometheusExporter(RaftNode node, Map<Integer, Long> responses, Map<String, Long> insecureRequests) {
+    public PrometheusExporter(InternalNode node, Map<Integer, Long> responses, Map<String, Long> insecureRequests) {
         this.node = node;
         this.status = node.status();
         this.responses = responses;
@@ -51,22 +50,20 @@ public final class PrometheusExporter {
                     piece(() -> header(metric.name(), metric.counter() ? "counter" : "gauge", metric.description())));
             queueBatches.forEach(queues -> pieces.add(piece(() -> queueMetric(metric, queues))));
         }
-        NodeInternals internals = NodeInternals.of(node);
         List<String> topics = queueBatches.stream()
                 .flatMap(List::stream)
                 .map(QueueStats::name)
-                .filter(internals::isTopic)
+                .filter(node::isTopic)
                 .toList();
         for (OptionalMetric<TopicStats> metric : OptionalMetric.OF_TOPIC) {
-            addPieces(pieces, metric, topics, topic -> topicSample(metric, topic, "", internals.topic(topic)));
+            addPieces(pieces, metric, topics, topic -> topicSample(metric, topic, "", node.topic(topic)));
         }
         for (OptionalMetric<SubscriberReport> metric : OptionalMetric.OF_SUBSCRIPTION) {
             addPieces(
                     pieces,
                     metric,
                     topics,
-                    topic -> internals
-                            .subscribers(topic)
+                    topic -> node.subscribers(topic)
                             .forEach(each -> topicSample(
                                     metric,
                                     topic,
@@ -76,11 +73,11 @@ public final class PrometheusExporter {
         List<String> keeping = queueBatches.stream()
                 .flatMap(List::stream)
                 .map(QueueStats::name)
-                .filter(queue -> internals.outcomeStats(queue) != null)
+                .filter(queue -> node.outcomeStats(queue) != null)
                 .toList();
         for (OptionalMetric<OutcomeStats> metric : OptionalMetric.OF_OUTCOMES) {
             addPieces(pieces, metric, keeping, queue -> {
-                OutcomeStats stats = internals.outcomeStats(queue);
+                OutcomeStats stats = node.outcomeStats(queue);
                 if (stats != null) {
                     line(
                             metric.name() + labelled("queue", queue),

@@ -3,16 +3,14 @@ package io.raftqueue.internal.http.monitoring;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
-import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ErrorPattern;
@@ -55,7 +53,7 @@ public final class QueueDiagnostics {
     private static final int MAX_BLOCKERS = 3;
     private static final int MIN_FAILURES = 3;
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final LongSupplier nanoTime;
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
     private final DeliveryLimits limits;
@@ -150,7 +148,7 @@ public final class QueueDiagnostics {
         }
     }
 
-    public QueueDiagnostics(RaftNode node, LongSupplier nanoTime) {
+    public QueueDiagnostics(InternalNode node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
         this.limits = new DeliveryLimits(node, nanoTime);
@@ -174,8 +172,7 @@ public final class QueueDiagnostics {
     }
 
     private @Nullable ReplicatedQueueStats statsWithTenants(QueueStats queue) {
-        RawQueues raw = NodeInternals.of(node).rawQueues();
-        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue.name());
+        ReplicatedQueueStats stats = node.replicatedStats(queue.name());
         return stats != null && TenantLimits.applyTo(stats) ? stats : null;
     }
 
@@ -184,9 +181,8 @@ public final class QueueDiagnostics {
         if (stats == null) {
             return TenantLimits.NONE;
         }
-        NodeInternals internals = NodeInternals.of(node);
-        TenantLimits found = TenantLimits.of(
-                stats, internals.largestTenants(queue.name()).join(), internals.refusesSends(queue.name()));
+        TenantLimits found =
+                TenantLimits.of(stats, node.largestTenants(queue.name()).join(), node.refusesSends(queue.name()));
         if (found.throttled() != null) {
             known.throttledNanos = now;
             return found;
@@ -198,9 +194,7 @@ public final class QueueDiagnostics {
 
     private Diagnosis.@Nullable Unmovable findUnmovable(QueueStats queue) {
         String name = queue.settings().deadLetterQueue();
-        RawQueues raw = name == null || queue.dead() == 0
-                ? null
-                : NodeInternals.of(node).rawQueues();
+        RawQueues raw = name == null || queue.dead() == 0 ? null : node.rawQueues();
         ReplicatedQueueStats source = raw == null ? null : raw.stats(queue.name());
         if (name == null || raw == null || source == null) {
             return null;
@@ -246,7 +240,7 @@ public final class QueueDiagnostics {
     }
 
     private void examineRound(long now) {
-        QueueChanges changes = QueueChanges.since(node, version);
+        QueueChanges changes = node.queueChanges(version);
         limits.observe(changes.changed());
         changes.deletedOf(observed.keySet()).forEach(this::forget);
         changes.changed().forEach(queue -> onChanged(queue, now));
@@ -378,7 +372,7 @@ public final class QueueDiagnostics {
     private List<Sampled> sample(QueueStats queue, Set<MessageState> states, long fromId, int limit) {
         var found = new ArrayList<Sampled>();
         long[] bytes = {0};
-        BulkOperations.of(node).scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
+        node.scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
             found.add(Sampled.of(message));
             bytes[0] += MessageJson.bytes(message.message().payload());
             return found.size() < limit && bytes[0] < SAMPLE_BYTES;

@@ -3,8 +3,8 @@ package io.raftqueue.internal.http.monitoring;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Histogram;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.QueueHistory.Point;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueChanges;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -49,7 +49,7 @@ public final class StatsHistory {
         long idleSinceNanos;
     }
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final LongSupplier nanoTime;
 
     @GuardedBy("this")
@@ -75,14 +75,14 @@ public final class StatsHistory {
     @GuardedBy("this")
     private Point total = Point.ZERO;
 
-    public StatsHistory(RaftNode node, LongSupplier nanoTime) {
+    public StatsHistory(InternalNode node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
     }
 
     /** Records a sample. Call every {@link #INTERVAL_SECONDS} seconds. */
     public synchronized void recordSample() {
-        QueueChanges changes = QueueChanges.since(node, version);
+        QueueChanges changes = node.queueChanges(version);
         for (String queue : changes.deletedOf(observed.keySet())) {
             setLatest(Objects.requireNonNull(observed.remove(queue)), Point.ZERO);
         }

@@ -1,9 +1,8 @@
 package io.raftqueue.internal.http.monitoring;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.command.SubscriberReport;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -23,11 +22,10 @@ final class TopicHealth {
 
     private TopicHealth() {}
 
-    static TopicHealth of(RaftNode node, List<QueueStats> queues) {
+    static TopicHealth of(InternalNode node, List<QueueStats> queues) {
         var topics = new TopicHealth();
-        NodeInternals internals = NodeInternals.of(node);
         for (QueueStats queue : queues) {
-            List<SubscriberReport> subscribers = internals.subscribers(queue.name());
+            List<SubscriberReport> subscribers = node.subscribers(queue.name());
             if (!subscribers.isEmpty()) {
                 topics.byTopic.put(queue.name(), subscribers);
                 subscribers.stream()

@@ -5,7 +5,6 @@ import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -17,11 +16,12 @@ import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.InFlightRequests;
 import io.raftqueue.internal.http.server.Route;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes for operators and their tools: members, liveness, readiness, metrics and snapshots. */
-record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl, QueueReports reports) {
+record AdminRoutes(InternalNode node, InFlightRequests inFlight, AccessControl accessControl, QueueReports reports) {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 

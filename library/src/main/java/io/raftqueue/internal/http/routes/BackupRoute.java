@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.routes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.InternalNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -25,10 +25,10 @@ final class BackupRoute {
                     "'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
             .withZone(ZoneOffset.UTC);
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final AtomicBoolean busy = new AtomicBoolean();
 
-    BackupRoute(RaftNode node) {
+    BackupRoute(InternalNode node) {
         this.node = node;
     }
 

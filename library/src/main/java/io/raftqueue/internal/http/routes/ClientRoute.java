@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -11,7 +10,7 @@ import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.spi.ClientEndpoint;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -19,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Serves {@code POST /client}, the endpoint for all requests of {@link io.raftqueue.RaftQueueClient}. */
-record ClientRoute(RaftNode node, AccessControl accessControl) {
+record ClientRoute(InternalNode node, AccessControl accessControl) {
     private static final int MAX_BODY_BYTES = 32 << 20;
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(75);
@@ -40,9 +39,10 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
     }
 
     private CompletableFuture<Response> handle(Call call) {
-        ClientEndpoint service = NodeInternals.of(node).clientService();
+        ClientEndpoint service = node.clientService();
         if (service == null) {
-            throw Problem.NOT_FOUND.reject("this node does not serve Java clients");
+            throw Problem.NOT_FOUND.reject(
+                    "this node does not serve Java clients, because they would bypass the wrapper that the application has put around it; give the node itself to HttpAdapter");
         }
         return call.handleAsBatch(() -> respond(call, service));
     }

@@ -7,7 +7,6 @@ import static io.raftqueue.internal.access.ClientRole.SEND;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.TakenMessages;
@@ -27,6 +26,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.http.server.Route;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
 import java.io.IOException;
@@ -48,12 +48,12 @@ public final class CommentRoutes {
     private static final Response EMPTY_QUEUE =
             Response.json(200, "{\"Data\":{}}").with("Cache-Control", "no-store");
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final RaftQueue<EncodedMessage> queue;
     private final AccessControl accessControl;
     private final Function<Call, String> baseUrl;
 
-    CommentRoutes(RaftNode node, AccessControl accessControl, Function<Call, String> baseUrl) {
+    CommentRoutes(InternalNode node, AccessControl accessControl, Function<Call, String> baseUrl) {
         this.node = node;
         this.accessControl = accessControl;
         this.queue = node.queue(QUEUE, PayloadCodec.raw());

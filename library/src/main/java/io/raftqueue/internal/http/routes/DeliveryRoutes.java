@@ -7,7 +7,6 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
@@ -25,7 +24,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
@@ -42,7 +41,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The routes for leases, receipts and dead letters. */
-record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
+record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
     private static final int MAX_RECEIPTS = 1_000;
 
     /**
@@ -85,7 +84,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                         timeout,
                         (queue, max, time) -> {
                             RaftQueue<EncodedMessage> named =
-                                    RequestViews.of(node).withConsumer(pipelined ? queue.pipelined() : queue, consumer);
+                                    node.withConsumer(pipelined ? queue.pipelined() : queue, consumer);
                             return lease.isZero() ? named.leaseAsync(max, time) : named.leaseAsync(max, time, lease);
                         },
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),
@@ -133,29 +132,31 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         EncodedMessage result = body.result();
         List<SendJson.Outgoing> outgoing = body.sends();
         Consumer<Sends> sends = outgoing == null ? none -> {} : SendJson.permitted(call, node, outgoing);
-        RaftQueue<EncodedMessage> queue = queueForAck(call, timeout, result != null);
-        if (result == null && outgoing == null) {
-            return settle(call, queue, Settlement.ack());
-        }
-        String receipt = call.uri().path().get(3);
-        return (result == null
-                        ? queue.ackAsync(receipt, sends)
-                        : queue.ackAsync(receipt, result, PayloadCodec.raw(), sends))
-                .thenApply(ids -> outgoing == null ? Response.empty(204) : Response.json(200, QueueRoutes.ids(ids)));
+        return queueForAck(call, timeout, result != null).thenCompose(queue -> {
+            if (result == null && outgoing == null) {
+                return settle(call, queue, Settlement.ack());
+            }
+            String receipt = call.uri().path().get(3);
+            return (result == null
+                            ? queue.ackAsync(receipt, sends)
+                            : queue.ackAsync(receipt, result, PayloadCodec.raw(), sends))
+                    .thenApply(
+                            ids -> outgoing == null ? Response.empty(204) : Response.json(200, QueueRoutes.ids(ids)));
+        });
     }
 
     /**
      * Returns the queue, whose acks are marked if the request says that nothing was processed. That is a header, which a node that
      * keeps no outcomes ignores, whereas it would refuse a parameter.
      */
-    private RaftQueue<EncodedMessage> queueForAck(Call call, Duration timeout, boolean hasResult) {
+    private CompletableFuture<RaftQueue<EncodedMessage>> queueForAck(Call call, Duration timeout, boolean hasResult) {
         String outcome = call.header("Raftqueue-Outcome");
         if (outcome != null && (hasResult || !outcome.equalsIgnoreCase("taken"))) {
             throw Problem.MALFORMED.reject(
                     "nothing was acknowledged: header Raftqueue-Outcome must be taken, and the ack must then have no result");
         }
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
-        return outcome == null ? queue : RequestViews.of(node).withUnprocessedAcks(queue);
+        return outcome == null ? CompletableFuture.completedFuture(queue) : queues.withUnprocessedAcks(queue);
     }
 
     private void addSettleRoute(
@@ -204,7 +205,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                     + Json.errorMessage(e) + "; a result needs an ack of its own, deliveries/{receipt}/ack");
         }
         return queueForAck(call, timeout, false)
-                .settleAsync(receipts, Settlement.ack())
+                .thenCompose(queue -> queue.settleAsync(receipts, Settlement.ack()))
                 .thenApply(stale -> {
                     List<String> acked = new ArrayList<>(receipts);
                     acked.removeAll(stale);

@@ -4,13 +4,12 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,7 +39,7 @@ final class MessageScan {
     private static final Pattern CURSOR_FORMAT = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})");
     private static final long MAX_ID = 999_999_999_999_999_999L;
 
-    private final RaftNode node;
+    private final InternalNode node;
     private final RaftQueue<EncodedMessage> queue;
     private final Set<MessageState> states;
     private final @Nullable MovedDeadLetters moved;
@@ -59,7 +58,7 @@ final class MessageScan {
     /** @param moved if not null, the queue is their dead-letter queue, and the visitor sees only them */
     MessageScan(
             Call call,
-            RaftNode node,
+            InternalNode node,
             RaftQueue<EncodedMessage> queue,
             Set<MessageState> states,
             @Nullable MovedDeadLetters moved,
@@ -115,7 +114,7 @@ final class MessageScan {
             start();
         }
         long sliceEnd = System.nanoTime() + SLICE_NANOS;
-        boolean exhausted = BulkOperations.of(node).scan(queue, states, from, message -> {
+        boolean exhausted = node.scan(queue, states, from, message -> {
             long id = message.message().id();
             from = id + 1;
             if (id < end) {
@@ -138,7 +137,7 @@ final class MessageScan {
         if (stats == null) {
             throw QueueRoutes.noSuchQueue(queue.name());
         }
-        end = Math.min(end, BulkOperations.of(node).nextMessageId(queue.name()));
+        end = Math.min(end, node.nextMessageId(queue));
         for (MessageState state : states) {
             total += switch (state) {
                 case READY -> stats.depth();

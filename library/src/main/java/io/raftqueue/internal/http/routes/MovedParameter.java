@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ final class MovedParameter {
     private MovedParameter() {}
 
     /** Returns null unless the request is about them. Rejects it unless the caller has its role for both queues. */
-    static @Nullable MovedDeadLetters requested(Call call, RaftNode node, Operation operation) {
+    static @Nullable MovedDeadLetters requested(Call call, InternalNode node, Operation operation) {
         if (!call.uri().flag(NAME)) {
             return null;
         }

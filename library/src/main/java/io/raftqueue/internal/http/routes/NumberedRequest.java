@@ -1,10 +1,9 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.InternalNode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -27,7 +26,7 @@ final class NumberedRequest {
      * Returns a view of the queue for this request if it is numbered, otherwise the queue itself. Rejects malformed
      * headers.
      */
-    static <T> RaftQueue<T> of(Call call, RaftNode node, RaftQueue<T> queue) {
+    static <T> RaftQueue<T> of(Call call, InternalNode node, RaftQueue<T> queue) {
         String session = call.header(SESSION);
         String request = call.header(REQUEST);
         if (session == null && request == null) {
@@ -40,11 +39,7 @@ final class NumberedRequest {
             throw Problem.MALFORMED.reject(
                     "header " + REQUEST + " must be the sequence number of the request in its session, starting at 1");
         }
-        RaftQueue<T> numbered = RequestViews.of(node).numbered(queue, sessionId(session), Long.parseLong(request));
-        if (numbered == null) {
-            throw Problem.MALFORMED.reject("this node does not support numbered requests: leave " + SESSION + " out");
-        }
-        return numbered;
+        return node.numbered(queue, sessionId(session), Long.parseLong(request));
     }
 
     /**

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.access.Operation;
@@ -14,7 +13,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes with which an operator repairs single messages and sees who holds them. */
-record OperatorRoutes(RaftNode node, QueueRoutes queues) {
+record OperatorRoutes(InternalNode node, QueueRoutes queues) {
 
     void addTo(RestRoutes routes) {
         routes.on(
@@ -67,8 +66,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
             long id,
             RaftQueue<EncodedMessage> source,
             EncodedMessage edited) {
-        return moved.view(holder.find(id)) != null
-                && BulkOperations.of(node).returnEdited(source, moved.holder(), id, edited);
+        return moved.view(holder.find(id)) != null && node.returnEdited(source, moved.holder(), id, edited);
     }
 
     private CompletableFuture<Response> release(Call call) {

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.MessageOutcome;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -15,11 +14,12 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes that look up the outcome of a message, or wait for it. A wait holds no thread and no response memory. */
-record OutcomeRoutes(RaftNode node, QueueRoutes queues) {
+record OutcomeRoutes(InternalNode node, QueueRoutes queues) {
     private interface Lookup {
         CompletableFuture<MessageOutcome> start(RaftQueue<EncodedMessage> queue, Duration wait);
     }

@@ -1,11 +1,10 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -32,12 +31,12 @@ final class QueueReports {
     /** The heap bytes of a queue's stats, without its settings, which are mostly shared. */
     private static final int STATS_BYTES = 200;
 
-    private final RaftNode node;
+    private final InternalNode node;
 
     /** Its thread ends when it is idle, so it needs no closing. */
     private final Executor reporter;
 
-    QueueReports(RaftNode node) {
+    QueueReports(InternalNode node) {
         this.node = node;
         this.reporter = new ThreadPoolExecutor(
                 0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("raftqueue-http-reports"));
@@ -51,7 +50,7 @@ final class QueueReports {
     }
 
     private boolean isSmall() {
-        return NodeInternals.queueCount(node) <= BATCH_SIZE;
+        return node.queueCount() <= BATCH_SIZE;
     }
 
     /**

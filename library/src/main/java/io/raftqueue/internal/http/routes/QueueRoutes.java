@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
@@ -27,10 +26,9 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
@@ -52,7 +50,7 @@ import java.util.stream.Collectors;
  *
  * @param blocking runs the calls that have no asynchronous form
  */
-record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
+record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
     static final Pattern CONTENT_TYPE = Pattern.compile("[\\x21-\\x7e][\\x20-\\x7e]{0,254}");
     private static final int MAX_MESSAGES = 100;
     private static final String EXTEND_WAITING = "extendWaiting";
@@ -228,6 +226,12 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         });
     }
 
+    /** Returns a view whose acks say that nothing was processed. */
+    CompletableFuture<RaftQueue<EncodedMessage>> withUnprocessedAcks(RaftQueue<EncodedMessage> queue) {
+        return CompletableFuture.supplyAsync(
+                () -> node.withUnprocessedAcks(queue), node.owns(queue) ? Runnable::run : blocking);
+    }
+
     /** Runs blocking work on the small blocking pool, unless the timeout expires before a thread is free. */
     CompletableFuture<Response> runBlocking(
             RaftQueue<EncodedMessage> queue, Duration timeout, Function<RaftQueue<EncodedMessage>, Response> work) {
@@ -293,7 +297,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         json.writeNumberField("expired", queue.expired());
         json.writeNumberField("purged", queue.purged());
         json.writeNumberField("refused", queue.refused());
-        SettingsJson.write(json, "settings", NodeSettings.of(node).definition(queue));
+        SettingsJson.write(json, "settings", node.definition(queue));
     }
 
     private CompletableFuture<Response> configure(Call call) {
@@ -310,20 +314,22 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
         }
         Operation.CONFIGURE.authorize(call.principal()::check, name, update.deadLetterQueue());
         boolean exists = node.queueStats(name) != null;
-        RawQueues raw = NodeInternals.of(node).rawQueues();
+        RawQueues raw = node.rawQueues();
         CompletableFuture<Void> done;
         if (call.uri().flag(EXTEND_WAITING)) {
             if (!update.hasOnlySettings() || !update.settings().containsKey("timeToLive")) {
                 throw Problem.MALFORMED.reject(
                         "nothing was changed: extending waiting messages needs a longer timeToLive among the settings, and neither fifo nor labels");
             }
-            done = NodeSettings.of(node).changeSettingsAndExtend(name, update.settings(), timeout);
+            done = node.changeSettingsAndExtend(name, update.settings(), timeout);
         } else if (update.hasOnlySettings()) {
-            done = NodeSettings.of(node).changeSettings(name, update.settings(), timeout);
-        } else if (raw == null) {
-            throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
+            done = node.changeSettings(name, update.settings(), timeout);
         } else {
-            done = raw.readBarrier().thenCompose(upToDate -> define(raw, name, update));
+            RaftQueue<?> handle = node.queue(name, PayloadCodec.raw());
+            if (raw == null || !node.owns(handle)) {
+                throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
+            }
+            done = raw.readBarrier().thenCompose(upToDate -> define(raw, handle.name(), update));
         }
         return done.thenApply(unused -> Response.empty(exists ? 204 : 201));
     }

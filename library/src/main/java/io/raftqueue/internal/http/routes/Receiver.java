@@ -3,7 +3,6 @@ package io.raftqueue.internal.http.routes;
 import io.raftqueue.ClosedException;
 import io.raftqueue.Message;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
@@ -13,6 +12,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +71,7 @@ final class Receiver<B> {
      */
     Receiver(
             Call call,
-            RaftNode node,
+            InternalNode node,
             String name,
             int max,
             Duration timeout,

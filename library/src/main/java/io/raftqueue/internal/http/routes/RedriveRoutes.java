@@ -1,17 +1,17 @@
 package io.raftqueue.internal.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.RedriveLimits;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes that start, list and cancel redrives. */
-record RedriveRoutes(RaftNode node, QueueRoutes queues) {
+record RedriveRoutes(InternalNode node, QueueRoutes queues) {
     void addTo(RestRoutes routes) {
         routes.numbered("POST", "/queues/{}/redrives", Permission.onQueueInPath(Operation.MANAGE), this::start);
         routes.read("/queues/{}/redrives", Permission.onQueueInPath(Operation.BROWSE), this::list);
@@ -36,7 +36,7 @@ record RedriveRoutes(RaftNode node, QueueRoutes queues) {
         return queues.runBlocking(
                 queues.queue(call, timeout),
                 timeout,
-                queue -> respond(202, BulkOperations.of(node).startRedrive(queue, options, other -> {
+                queue -> respond(202, node.startRedrive(queue, options, other -> {
                     Operation.MANAGE.authorize(call.principal()::check, queue.name(), other);
                     checkExists(queue.name());
                 })));
@@ -62,7 +62,7 @@ record RedriveRoutes(RaftNode node, QueueRoutes queues) {
             List<RedriveStatus> redrives = queue.deadLetters().redrives();
             checkExists(queue.name());
             String body = JsonText.object(json -> {
-                json.writeBooleanField("supported", BulkOperations.of(node).canRedrive());
+                json.writeBooleanField("supported", node.owns(queue) && node.supports(Feature.REDRIVES));
                 JsonText.writeObjects(json, "redrives", redrives, RedriveRoutes::write);
             });
             return Response.json(200, body).with("Cache-Control", "no-store");

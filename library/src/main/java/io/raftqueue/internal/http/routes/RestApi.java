@@ -1,15 +1,14 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.QueueDiagnostics;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.spi.ClientEndpoint;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 
 /** The REST API of a node, with the endpoint of the Java client and the web UI. */
-public record RestApi(RaftNode node) implements Protocol {
+public record RestApi(InternalNode node) implements Protocol {
     @Override
     public void install(Context server) {
         var routes = new RestRoutes(server.routes());
@@ -20,8 +19,7 @@ public record RestApi(RaftNode node) implements Protocol {
         queues.addTo(routes);
         new SubscriptionRoutes(node, queues, server.accessControl()).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
-        ClientEndpoint clients =
-                server.accessControl().hasAccessFile() ? NodeInternals.of(node).clientService() : null;
+        ClientEndpoint clients = server.accessControl().hasAccessFile() ? node.clientService() : null;
         if (clients != null) {
             clients.verifyPutBacks();
         }

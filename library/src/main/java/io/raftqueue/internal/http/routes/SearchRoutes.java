@@ -2,7 +2,6 @@ package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.access.Operation;
@@ -17,7 +16,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.spi.BulkOperations;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes that find messages by id or content, group them by error, and act on a selection of dead letters. */
-record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
+record SearchRoutes(InternalNode node, QueueRoutes queues, ScanThrottle throttle) {
     private static final Set<MessageState> ALL = Set.of(MessageState.values());
     private static final Set<MessageState> DEAD = Set.of(MessageState.DEAD);
     private static final int MAX_MATCHES = 100;
@@ -234,11 +233,10 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     }
 
     private ToLongBiFunction<RaftQueue<?>, List<Long>> action(boolean requeue, @Nullable MovedDeadLetters moved) {
-        BulkOperations bulk = BulkOperations.of(node);
         if (moved == null) {
-            return requeue ? bulk::requeueDeadLetters : bulk::deleteDeadLetters;
+            return requeue ? node::requeueDeadLetters : node::deleteDeadLetters;
         }
-        return bulk::deleteMessages;
+        return node::deleteMessages;
     }
 
     private static String withProgress(MessageScan scan, JsonText.Fields result) {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
@@ -18,7 +17,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
@@ -225,15 +224,15 @@ public final class SendJson {
      *
      * @param compared whether a retry is compared with the first attempt. While older members run, its trace may count
      */
-    static RequestTrace trace(Call call, RaftNode node, int messages, boolean compared) {
-        RawQueues raw = compared ? NodeInternals.of(node).rawQueues() : null;
+    static RequestTrace trace(Call call, InternalNode node, int messages, boolean compared) {
+        RawQueues raw = compared ? node.rawQueues() : null;
         return raw == null || raw.supports(Feature.SEND_STATUS)
                 ? RequestTrace.of(call::headers, messages)
                 : RequestTrace.NONE;
     }
 
     /** Checks that the client may send to every queue, and returns the callback that adds the messages. */
-    static Consumer<Sends> permitted(Call call, RaftNode node, List<Outgoing> outgoing) {
+    static Consumer<Sends> permitted(Call call, InternalNode node, List<Outgoing> outgoing) {
         outgoing.forEach(item -> Operation.SEND.authorize(call.principal()::check, String.valueOf(item.queue()), null));
         RequestTrace trace = trace(call, node, outgoing.size(), true);
         return sends -> {

@@ -4,7 +4,6 @@ import static io.raftqueue.internal.access.ClientRole.SEND;
 
 import io.raftqueue.Cancellation;
 import io.raftqueue.KeyReusedException;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
@@ -19,9 +18,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.spi.RawQueues;
-import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
@@ -39,7 +36,7 @@ import java.util.stream.Collectors;
  * The routes that send messages and cancel them by name. Requests that earlier releases accepted keep their status and
  * body, so a header says what a send did.
  */
-record SendRoutes(RaftNode node, QueueRoutes queues) {
+record SendRoutes(InternalNode node, QueueRoutes queues) {
     private static final String STATUS_HEADER = "Send-Status";
 
     void addTo(RestRoutes routes) {
@@ -57,10 +54,12 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         routes.numbered("POST", "/queues/{}/messages:cancel", Permission.onQueueInPath(Operation.SEND), this::cancel);
     }
 
-    /** False during a rolling upgrade, when keyed sends must still work but cannot tell a duplicate. */
-    private boolean reportsDuplicates() {
-        RawQueues raw = NodeInternals.of(node).rawQueues();
-        return raw != null && raw.supports(Feature.SEND_STATUS);
+    /**
+     * False during a rolling upgrade, when keyed sends must still work but cannot tell a duplicate; and for the decorator of an
+     * application, which may implement only the plain sends.
+     */
+    private boolean reportsDuplicates(RaftQueue<?> queue) {
+        return node.owns(queue) && node.supports(Feature.SEND_STATUS);
     }
 
     private CompletableFuture<Response> send(Call call) {
@@ -68,9 +67,9 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         SendOptions options = SendJson.options(call);
         String contentType = QueueRoutes.contentType(call);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
-        RaftQueue<EncodedMessage> queue = RequestViews.of(node).withInlineCallbacks(queues.queue(call, timeout));
+        RaftQueue<EncodedMessage> queue = node.withInlineCallbacks(queues.queue(call, timeout));
         boolean named = options.name() != null;
-        boolean withStatus = named || (options.key() != null && reportsDuplicates());
+        boolean withStatus = named || (options.key() != null && reportsDuplicates(queue));
         RequestTrace trace = SendJson.trace(call, node, 1, options.key() != null);
         BiFunction<EncodedMessage, SendOptions, CompletableFuture<SendResult>> send = (message, reading) -> {
             SendOptions traced = trace.addTo(reading, message.contentType(), message.headers());
@@ -135,7 +134,7 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         RequestTrace trace = SendJson.trace(call, node, batch.size(), !batch.hasOnlyPayloads());
         Function<EncodedMessage, SendOptions> options =
                 message -> trace.addTo(batch.options(), message.contentType(), message.headers());
-        if (!listResults && (batch.hasOnlyPayloads() || !reportsDuplicates())) {
+        if (!listResults && (batch.hasOnlyPayloads() || !reportsDuplicates(queue))) {
             return queue.sendAllAsync(batch, options)
                     .thenApply(ids -> readAs.addTo(Response.json(201, QueueRoutes.ids(ids))));
         }
@@ -153,8 +152,7 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         }
         Consumer<Sends> sends = SendJson.permitted(call, node, outgoing);
         String first = Uri.queueName(String.valueOf(outgoing.get(0).queue()));
-        return RequestViews.of(node)
-                .sendAtomicallyAs(queues.queue(call, first, timeout), sends)
+        return node.sendAtomicallyAs(queues.queue(call, first, timeout), sends)
                 .thenApply(results -> response(results, true));
     }
 

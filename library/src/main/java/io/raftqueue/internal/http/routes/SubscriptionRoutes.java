@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.raftqueue.RaftNode;
 import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.internal.access.Operation;
@@ -15,14 +14,14 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SubscriptionJson;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes for the subscriptions of a topic. */
-record SubscriptionRoutes(RaftNode node, QueueRoutes queues, AccessControl accessControl) {
+record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl accessControl) {
     void addTo(RestRoutes routes) {
         Permission subscribe = Permission.onQueueInPath(Operation.SUBSCRIBE);
         routes.read("/queues/{}/subscriptions", Permission.onQueueInPath(Operation.BROWSE), this::list);
@@ -40,7 +39,7 @@ record SubscriptionRoutes(RaftNode node, QueueRoutes queues, AccessControl acces
             if (node.queueStats(topic.name()) == null) {
                 throw QueueRoutes.noSuchQueue(topic.name());
             }
-            TopicStats counts = NodeInternals.of(node).topic(topic.name());
+            TopicStats counts = node.topic(topic.name());
             return ok(json -> {
                 json.writeNumberField("published", counts.published());
                 json.writeNumberField("unmatched", counts.unmatched());
@@ -75,7 +74,7 @@ record SubscriptionRoutes(RaftNode node, QueueRoutes queues, AccessControl acces
         }
         String action = call.summary() + " " + subscription;
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
-            boolean exists = NodeInternals.of(node).topic(topic.name()).subscribers().stream()
+            boolean exists = node.topic(topic.name()).subscribers().stream()
                     .anyMatch(each -> each.queue().equals(subscriber));
             topic.addSubscription(subscription);
             accessControl.auditAction(call, action);

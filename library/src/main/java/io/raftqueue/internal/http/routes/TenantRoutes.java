@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.raftqueue.RaftNode;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.command.TenantStats;
@@ -9,13 +8,14 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.InternalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes that list the tenants of a queue, and purge one. */
-record TenantRoutes(RaftNode node, QueueRoutes queues) {
+record TenantRoutes(InternalNode node, QueueRoutes queues) {
     private static final int DEFAULT_LIMIT = 100;
 
     void addTo(RestRoutes routes) {

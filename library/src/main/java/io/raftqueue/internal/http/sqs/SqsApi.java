@@ -1,13 +1,12 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.http.server.Route;
 import io.raftqueue.internal.http.server.Routes;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The SQS protocol of a node. It recognizes its requests among those that the REST API has no route for. */
-public record SqsApi(RaftNode node) implements Protocol {
+public record SqsApi(InternalNode node) implements Protocol {
     static final String TARGET = "X-Amz-Target";
 
     private static final String TARGET_PREFIX = "AmazonSQS.";
@@ -27,8 +26,8 @@ public record SqsApi(RaftNode node) implements Protocol {
 
     @Override
     public void install(Context server) {
-        RawQueues queues = NodeInternals.of(node).rawQueues();
-        if (queues != null) {
+        RawQueues queues = node.rawQueues();
+        if (queues != null && !node.isWrapped()) {
             server.routes().add((method, path, query, header) -> switch (method) {
                 case "POST" -> matchPost(server, queues, path, query, header);
                 case "GET" -> matchGet(server, queues, path, query, header);

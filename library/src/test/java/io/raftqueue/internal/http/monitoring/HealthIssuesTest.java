@@ -10,6 +10,7 @@ import io.raftqueue.Role;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.SampleStatus;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -82,7 +83,7 @@ class HealthIssuesTest {
                             queue -> Duration.ofHours(1),
                             queue -> Diagnosis.HEALTHY,
                             queue -> false,
-                            TopicHealth.of(node, queues)))
+                            TopicHealth.of(InternalNode.of(node), queues)))
                     .singleElement()
                     .satisfies(issue -> assertThat(issue.remedy()).contains("queue move orders orders"));
         }

@@ -10,6 +10,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +29,7 @@ class QueueDiagnosticsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void importedDeadLettersAreCountedBeforeAnyoneAsks(boolean recreated) {
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
         create("orders");
         if (recreated) {
             diagnostics.examine();
@@ -50,7 +51,7 @@ class QueueDiagnosticsTest {
     @Test
     void aRefusedTenantIsNamedUntilItIsPurged() {
         RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
 
         assertThat(issuesAfterAnIdleHour(diagnostics, 0))
                 .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
@@ -63,7 +64,7 @@ class QueueDiagnosticsTest {
     @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
     void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
         RaftQueue<String> orders = withTenantLimit(setting, value);
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
         assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
                 .containsExactly("No consumers on orders: 2 messages waiting");
 
@@ -127,6 +128,6 @@ class QueueDiagnosticsTest {
     }
 
     private long count(String source) {
-        return MovedDeadLetters.count(node.queueStats(source), node);
+        return MovedDeadLetters.count(node.queueStats(source), InternalNode.of(node));
     }
 }

@@ -12,6 +12,7 @@ import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FaultProxy;
 import io.undertow.server.HttpHandler;
@@ -70,7 +71,7 @@ class RequestBodyTest {
                 limits,
                 Set.of(),
                 new AccessControl(null, null, false),
-                List.of(new RestApi(served)));
+                List.of(new RestApi(InternalNode.of(served))));
         HttpHandler router = started.listener().getRootHandler();
         started.listener().setRootHandler(exchange -> {
             connections.add((HttpServerConnection) exchange.getConnection());

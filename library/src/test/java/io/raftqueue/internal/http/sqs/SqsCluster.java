@@ -8,7 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.HttpAdapterBuilder;
 import io.raftqueue.internal.command.Feature;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.testing.TestCluster;
 import io.raftqueue.testing.TestClusters;
@@ -50,7 +50,7 @@ final class SqsCluster implements AutoCloseable {
         }
         for (int number = 1; number <= size; number++) {
             RawQueues queues =
-                    Objects.requireNonNull(NodeInternals.of(nodes.node(number)).rawQueues());
+                    Objects.requireNonNull(InternalNode.of(nodes.node(number)).rawQueues());
             await().until(() -> queues.supports(Feature.SQS));
         }
     }

@@ -27,10 +27,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
-import io.raftqueue.internal.spi.RequestViews;
-import io.raftqueue.internal.spi.WorkerControl;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -74,7 +72,7 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     private static RaftQueue<EncodedMessage> unprocessed(RaftQueue<EncodedMessage> handle) {
-        return RequestViews.of(handle.node()).withUnprocessedAcks(handle);
+        return InternalNode.of(handle.node()).withUnprocessedAcks(handle);
     }
 
     private interface Call<T> {
@@ -296,7 +294,7 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     private static ReplicatedQueueStats.Settings allSettings(RaftQueue<EncodedMessage> handle, QueueStats stats) {
-        return NodeSettings.of(handle.node()).definition(stats).settings();
+        return InternalNode.of(handle.node()).definition(stats).settings();
     }
 
     private static long free(long limit, long used) {
@@ -347,7 +345,7 @@ final class LibraryQueueClient implements QueueClient {
         RaftQueue<EncodedMessage> handle = handle(queue);
         var options = WorkerOptions.of(concurrency).maxRun(MAX_RUN).drain(DRAIN);
         WorkerOptions named = name == null ? options : options.name(name);
-        WorkerControl control = WorkerControl.of(handle);
+        InternalNode control = InternalNode.of(handle.node());
         RaftQueue<EncodedMessage> view = control.withWorkerLease(handle, lease);
         Handler<EncodedMessage> handler = delivery -> settle(delivery, job.run(Leased.of(delivery)));
         return untilIdle ? control.subscribeUntilIdle(view, named, handler) : view.subscribe(named, handler);
