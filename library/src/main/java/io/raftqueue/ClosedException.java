@@ -6,11 +6,11 @@ public final class ClosedException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public ClosedException(String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.CLOSING), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public ClosedException(String message, Throwable cause) {
-        super(Retry.NOT_APPLIED, message, cause);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.CLOSING), message, cause);
     }
 }

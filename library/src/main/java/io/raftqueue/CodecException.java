@@ -13,7 +13,11 @@ public final class CodecException extends RaftQueueException {
     private final transient @Nullable EncodedMessage undecoded;
 
     public CodecException(String message, @Nullable EncodedMessage undecoded, Throwable cause) {
-        super(undecoded == null ? Retry.NOT_APPLIED : Retry.USELESS, message, cause);
+        super(
+                undecoded == null ? Retry.NOT_APPLIED : Retry.USELESS,
+                ErrorCause.of(ErrorCode.MALFORMED),
+                message,
+                cause);
         this.undecoded = undecoded;
     }
 

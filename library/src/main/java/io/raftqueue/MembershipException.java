@@ -20,7 +20,24 @@ public final class MembershipException extends RaftQueueException {
     private final Reason reason;
 
     public MembershipException(Reason reason, String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        this(
+                reason,
+                ErrorCause.of(
+                        switch (reason) {
+                            case UNREACHABLE -> ErrorCode.UNREACHABLE;
+                            case CONFLICT -> ErrorCode.CONFLICT;
+                            case UNKNOWN_MEMBER -> ErrorCode.NOT_FOUND;
+                        }),
+                message);
+    }
+
+    /**
+     * Creates an exception whose {@link #errorCause} is more specific than its reason.
+     *
+     * @since 0.6.0
+     */
+    public MembershipException(Reason reason, ErrorCause errorCause, String message) {
+        super(Retry.NOT_APPLIED, errorCause, message, null);
         this.reason = reason;
     }
 

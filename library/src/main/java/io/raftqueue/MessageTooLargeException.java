@@ -6,6 +6,15 @@ public final class MessageTooLargeException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public MessageTooLargeException(String message) {
-        super(Retry.USELESS, message, null);
+        super(Retry.USELESS, ErrorCause.of(ErrorCode.TOO_LARGE), message, null);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public MessageTooLargeException(ErrorCause errorCause, String message) {
+        super(Retry.USELESS, errorCause, message, null);
     }
 }

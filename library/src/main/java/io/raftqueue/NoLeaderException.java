@@ -2,7 +2,7 @@ package io.raftqueue;
 
 /**
  * The call was not applied because the cluster was unavailable to it. A retry is safe. A missing leader is only the most
- * common cause; the message names the actual one:
+ * common cause; {@link #errorCause} and the message name the actual one:
  *
  * <ul>
  *   <li>There was no leader, or no majority, before the timeout.
@@ -19,11 +19,20 @@ public final class NoLeaderException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public NoLeaderException(String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.NO_LEADER), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public NoLeaderException(String message, Throwable cause) {
-        super(Retry.NOT_APPLIED, message, cause);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.NO_LEADER), message, cause);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public NoLeaderException(ErrorCause errorCause, String message) {
+        super(Retry.NOT_APPLIED, errorCause, message, null);
     }
 }

@@ -9,11 +9,11 @@ public final class NodeFailedException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public NodeFailedException(String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.NODE_FAILED), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public NodeFailedException(String message, Throwable cause) {
-        super(Retry.NOT_APPLIED, message, cause);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.NODE_FAILED), message, cause);
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +91,17 @@ public record NodeStatus(
      */
     public boolean ready() {
         return notReady.isEmpty();
+    }
+
+    /**
+     * Returns why the node is not ready, or null if it is. {@link #notReady} has the details for people.
+     *
+     * @since 0.6.0
+     */
+    public @Nullable ErrorCode notReadyCode() {
+        return ready()
+                ? null
+                : Objects.requireNonNullElse(ErrorCode.fromText(stats.getOrDefault("not_ready", "")), ErrorCode.OTHER);
     }
 
     /**

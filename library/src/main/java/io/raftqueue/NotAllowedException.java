@@ -9,6 +9,15 @@ public final class NotAllowedException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public NotAllowedException(String message) {
-        super(Retry.USELESS, message, null);
+        super(Retry.USELESS, ErrorCause.of(ErrorCode.NOT_ALLOWED), message, null);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public NotAllowedException(ErrorCause errorCause, String message) {
+        super(Retry.USELESS, errorCause, message, null);
     }
 }

@@ -9,11 +9,11 @@ public final class OutcomeUnknownException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public OutcomeUnknownException(String message) {
-        super(Retry.MAY_HAVE_BEEN_APPLIED, message, null);
+        super(Retry.MAY_HAVE_BEEN_APPLIED, ErrorCause.of(ErrorCode.OUTCOME_UNKNOWN), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public OutcomeUnknownException(String message, Throwable cause) {
-        super(Retry.MAY_HAVE_BEEN_APPLIED, message, cause);
+        super(Retry.MAY_HAVE_BEEN_APPLIED, ErrorCause.of(ErrorCode.OUTCOME_UNKNOWN), message, cause);
     }
 }

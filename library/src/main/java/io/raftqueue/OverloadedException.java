@@ -10,11 +10,20 @@ public final class OverloadedException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public OverloadedException(String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.OVERLOADED), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public OverloadedException(String message, Throwable cause) {
-        super(Retry.NOT_APPLIED, message, cause);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.OVERLOADED), message, cause);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public OverloadedException(ErrorCause errorCause, String message) {
+        super(Retry.NOT_APPLIED, errorCause, message, null);
     }
 }

@@ -9,23 +9,30 @@ import org.jspecify.annotations.Nullable;
 public final class QueueFullException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    private final @Nullable String tenant;
     private final @Nullable String subscriber;
 
     /** Creates an exception with the given detail message. */
     public QueueFullException(String message) {
-        this(message, null, null, null);
+        this(ErrorCause.of(ErrorCode.QUEUE_FULL), message);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public QueueFullException(String message, Throwable cause) {
-        this(message, cause, null, null);
+        this(ErrorCause.of(ErrorCode.QUEUE_FULL), message, cause, null);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public QueueFullException(ErrorCause errorCause, String message) {
+        this(errorCause, message, null, null);
     }
 
     private QueueFullException(
-            String message, @Nullable Throwable cause, @Nullable String tenant, @Nullable String subscriber) {
-        super(Retry.NOT_APPLIED, message, cause);
-        this.tenant = tenant;
+            ErrorCause errorCause, String message, @Nullable Throwable cause, @Nullable String subscriber) {
+        super(Retry.NOT_APPLIED, errorCause, message, cause);
         this.subscriber = subscriber;
     }
 
@@ -35,7 +42,7 @@ public final class QueueFullException extends RaftQueueException {
      * @since 0.5.0
      */
     public static QueueFullException ofTenant(String tenant, String message) {
-        return new QueueFullException(message, null, tenant, null);
+        return new QueueFullException(ErrorCause.of(ErrorCode.TENANT_FULL, null, tenant), message);
     }
 
     /**
@@ -45,7 +52,18 @@ public final class QueueFullException extends RaftQueueException {
      * @since 0.5.0
      */
     public static QueueFullException ofSubscriber(String subscriber, @Nullable String tenant, String message) {
-        return new QueueFullException(message, null, tenant, subscriber);
+        return ofSubscriber(
+                ErrorCause.of(tenant == null ? ErrorCode.QUEUE_FULL : ErrorCode.TENANT_FULL, subscriber, tenant),
+                message);
+    }
+
+    /**
+     * Creates an exception for a send to a topic, whose full subscriber is the queue of the cause.
+     *
+     * @since 0.6.0
+     */
+    public static QueueFullException ofSubscriber(ErrorCause errorCause, String message) {
+        return new QueueFullException(errorCause, message, null, errorCause.queue());
     }
 
     /**
@@ -63,6 +81,6 @@ public final class QueueFullException extends RaftQueueException {
      * @since 0.5.0
      */
     public @Nullable String tenant() {
-        return tenant;
+        return errorCause().tenant();
     }
 }

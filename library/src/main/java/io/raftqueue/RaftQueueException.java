@@ -23,14 +23,29 @@ public abstract class RaftQueueException extends RuntimeException {
     }
 
     private final Retry retry;
+    private final ErrorCause errorCause;
 
     protected RaftQueueException(Retry retry, String message, @Nullable Throwable cause) {
+        this(retry, ErrorCause.of(ErrorCode.OTHER), message, cause);
+    }
+
+    RaftQueueException(Retry retry, ErrorCause errorCause, String message, @Nullable Throwable cause) {
         super(message, cause);
+        this.errorCause = errorCause;
         this.retry = retry;
     }
 
     /** Returns whether a retry is safe. */
     public final Retry retry() {
         return retry;
+    }
+
+    /**
+     * Returns why the request failed, and for which queue or tenant.
+     *
+     * @since 0.6.0
+     */
+    public ErrorCause errorCause() {
+        return errorCause;
     }
 }

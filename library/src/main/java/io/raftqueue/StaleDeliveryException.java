@@ -8,6 +8,15 @@ public final class StaleDeliveryException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
     public StaleDeliveryException(String message) {
-        super(Retry.USELESS, message, null);
+        super(Retry.USELESS, ErrorCause.of(ErrorCode.STALE_DELIVERY), message, null);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public StaleDeliveryException(ErrorCause errorCause, String message) {
+        super(Retry.USELESS, errorCause, message, null);
     }
 }

@@ -9,11 +9,11 @@ public final class StorageFullException extends RaftQueueException {
 
     /** Creates an exception with the given detail message. */
     public StorageFullException(String message) {
-        super(Retry.NOT_APPLIED, message, null);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.STORAGE_FULL), message, null);
     }
 
     /** Creates an exception with the given detail message and cause. */
     public StorageFullException(String message, Throwable cause) {
-        super(Retry.NOT_APPLIED, message, cause);
+        super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.STORAGE_FULL), message, cause);
     }
 }

@@ -390,7 +390,14 @@ class ArchitectureTest {
                         INTERNAL + "settings..",
                         INTERNAL + "text..",
                         "com.fasterxml.jackson.."),
-                rule(HTTP + ".auth..", API, HTTP, INTERNAL + "access..", INTERNAL + "tls..", "io.undertow.."),
+                rule(
+                        HTTP + ".auth..",
+                        API,
+                        HTTP,
+                        INTERNAL + "access..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        "io.undertow.."),
                 rule(
                         HTTP + ".monitoring..",
                         API,

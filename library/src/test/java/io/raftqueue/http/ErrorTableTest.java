@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.ClosedException;
 import io.raftqueue.CodecException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.MembershipException;
 import io.raftqueue.MessageTooLargeException;
@@ -103,13 +106,16 @@ class ErrorTableTest {
             }
             if (!row.http().isEmpty()) {
                 assertThat(row.problems()).contains(problem(Problem.of(exception)));
+                assertThat(problem(Problem.of(exception)))
+                        .endsWith(" " + exception.errorCause().code().text());
             }
         }
     }
 
     @Test
     void everyExceptionIsCovered() throws IOException {
-        Set<String> tried = exceptions()
+        Set<String> tried = Stream.concat(
+                        exceptions(), Stream.of(new InvalidRequestException(ErrorCause.of(ErrorCode.MALFORMED), "")))
                 .map(exception -> exception.getClass().getSimpleName() + ".java")
                 .collect(Collectors.toSet());
         try (Stream<Path> sources = Files.list(Path.of("src/main/java/io/raftqueue"))) {

@@ -2,6 +2,7 @@ package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.Engine;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
@@ -143,7 +144,7 @@ final class JoinTask implements Runnable {
         return switch (response.status()) {
             case 201, 202 -> "accepted, catching up with the log";
             case 409 -> {
-                if (isChangeInProgress(response)) {
+                if (response.code() == ErrorCode.CHANGE_IN_PROGRESS) {
                     yield response.detail();
                 }
                 throw rejection(response.detail());
@@ -195,11 +196,6 @@ final class JoinTask implements Runnable {
 
     private CommandFailure rejection(String reason) {
         return CommandFailure.runtime(settings.id() + " cannot join through " + peer + ": " + reason);
-    }
-
-    /** Whether the request was rejected only because another membership change is in progress, and can be retried. */
-    private static boolean isChangeInProgress(Response response) {
-        return response.detail().contains("change is still running");
     }
 
     /** Logs a line after three seconds, then each time the wait has doubled. */

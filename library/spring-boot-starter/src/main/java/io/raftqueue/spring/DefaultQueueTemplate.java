@@ -2,6 +2,8 @@ package io.raftqueue.spring;
 
 import io.micrometer.observation.Observation;
 import io.raftqueue.CodecException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
@@ -153,9 +155,11 @@ final class DefaultQueueTemplate implements QueueTemplate {
                     e);
         }
         if (encoded.bytes().length > maxMessageBytes) {
-            throw new MessageTooLargeException("the message for queue " + queue + " has " + encoded.bytes().length
-                    + " bytes, more than the limit of " + maxMessageBytes
-                    + " (raftqueue.max-message-size); it was not sent: send a reference, or raise the limit");
+            throw new MessageTooLargeException(
+                    ErrorCause.of(ErrorCode.TOO_LARGE, queue),
+                    "the message for queue " + queue + " has " + encoded.bytes().length
+                            + " bytes, more than the limit of " + maxMessageBytes
+                            + " (raftqueue.max-message-size); it was not sent: send a reference, or raise the limit");
         }
         return encoded;
     }

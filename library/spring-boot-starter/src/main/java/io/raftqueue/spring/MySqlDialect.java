@@ -1,5 +1,7 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -104,9 +106,11 @@ final class MySqlDialect implements OutboxDialect {
         }
         long limit = Objects.requireNonNull(jdbc.queryForObject("SELECT @@max_allowed_packet", Long.class));
         if (needed > limit) {
-            throw new MessageTooLargeException("the message for queue " + queue + " has " + bytes
-                    + " bytes with its headers, too many for the database's max_allowed_packet of " + limit
-                    + "; it was not sent: send a reference, or raise max_allowed_packet to at least " + needed);
+            throw new MessageTooLargeException(
+                    ErrorCause.of(ErrorCode.TOO_LARGE, queue),
+                    "the message for queue " + queue + " has " + bytes
+                            + " bytes with its headers, too many for the database's max_allowed_packet of " + limit
+                            + "; it was not sent: send a reference, or raise max_allowed_packet to at least " + needed);
         }
     }
 

@@ -1,8 +1,7 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.OverloadedException;
-import io.raftqueue.QueueFullException;
-import io.raftqueue.internal.text.TenantText;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.RaftQueueException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -22,12 +21,15 @@ final class RefusedTenants {
 
     /** Whether the queue may still accept the rows of other tenants after it has refused this row so. */
     static boolean concernsOneTenant(Throwable failure, OutboxRow row) {
-        String message = String.valueOf(failure.getMessage());
-        if (failure instanceof QueueFullException full) {
-            return full.tenant() != null
-                    || (OutboxRow.tenantKey(row.options()) == null && message.contains(TenantText.ALSO_WITHOUT_TENANT));
+        if (!(failure instanceof RaftQueueException refusal)) {
+            return false;
         }
-        return failure instanceof OverloadedException && message.contains(TenantText.HEAP_SHARE_USED);
+        ErrorCause cause = refusal.errorCause();
+        return switch (cause.code()) {
+            case TENANT_FULL -> cause.tenant() != null || OutboxRow.tenantKey(row.options()) == null;
+            case TENANT_HEAP_FULL -> true;
+            default -> false;
+        };
     }
 
     /** Adds the tenant of this row. Returns false if there are too many. */

@@ -27,7 +27,7 @@ class OutboxHeapShareTest {
     private static final SendOptions LARGE = SendOptions.none().tenant("large");
     private static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
 
-    /** Through a client, which gets only the text of the refusal. */
+    /** Through a client, which gets the cause from the server. */
     @Test
     void aTenantThatHasUsedUpItsShareOfTheHeapHoldsUpNoOther(@TempDir Path directory) {
         try (RaftNode node = RaftNode.builder()

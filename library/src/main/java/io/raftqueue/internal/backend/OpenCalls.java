@@ -1,5 +1,7 @@
 package io.raftqueue.internal.backend;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
@@ -167,9 +169,11 @@ public final class OpenCalls {
         String within = " within " + call.elapsed(now);
         boolean aborted = call.abort(
                         Stage.SUBMITTED,
-                        new NoLeaderException("not applied: " + node + " did not get to this request" + within
-                                + ": its disk is not responding, or the machine is overloaded; try another "
-                                + "node, retry is safe"))
+                        new NoLeaderException(
+                                ErrorCause.of(ErrorCode.STALLED),
+                                "not applied: " + node + " did not get to this request" + within
+                                        + ": its disk is not responding, or the machine is overloaded; try another "
+                                        + "node, retry is safe"))
                 || (call.get() == Stage.WAITING && call.abort(Stage.WAITING, call.timedOutInQueue(now, state)));
         Stage stage = aborted ? Stage.ABORTED : call.get();
         if (stage == Stage.WAITING) { // a client has just requeued it

@@ -48,7 +48,10 @@ public enum Feature {
     /** The state knows the sizes of large payloads. */
     RECORDED_SIZES(CommandCodec.LEVEL_9),
     /** The W3C trace of an SQS request is not shown as message attributes. */
-    HIDDEN_REQUEST_TRACE(CommandCodec.LEVEL_9);
+    HIDDEN_REQUEST_TRACE(CommandCodec.LEVEL_9),
+
+    /** A refusal says exactly what is full, and a client decodes the causes of failures. */
+    ERROR_CAUSES(CommandCodec.LEVEL_10);
 
     private final int level;
 

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.command;
 
 import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.TenantText;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
@@ -364,7 +364,7 @@ public record ReplicatedQueueStats(
         long forTenant = settings.get(Setting.TENANT_MAX_MESSAGES);
         return "it holds " + liveMessages() + " messages (" + depth + " ready, " + deliveries.leased() + " leased, "
                 + deliveries.delayed() + " delayed" + (maxMessages() > 0 ? "; maxMessages " + maxMessages() : "")
-                + (forTenant > 0 ? "; tenantMaxMessages " + forTenant + ", " + TenantText.ALSO_WITHOUT_TENANT : "")
+                + (forTenant > 0 ? "; tenantMaxMessages " + forTenant + ", " + ReleasedPhrase.NO_TENANT_FULL : "")
                 + ")"
                 + (maxBytes() > 0 ? " of " + bytes + " bytes (maxBytes " + maxBytes() + ")" : "");
     }

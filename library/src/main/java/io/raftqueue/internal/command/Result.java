@@ -288,7 +288,7 @@ public sealed interface Result {
             @Nullable String tenant,
             @Nullable String queue) implements Result {
         /**
-         * Stands for the messages without a tenant in the refusal of a subscriber, whose settings the sender cannot see. No
+         * Stands for the messages without a tenant; below level 10, only in the refusal of a subscriber. No
          * tenant can have this name.
          */
         public static final String NO_TENANT = ".";

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.command;
 
-import io.raftqueue.internal.text.TenantText;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,7 @@ public final class TopicRefusals {
 
     private static String forTenant(@Nullable String tenant) {
         if (Result.Refused.NO_TENANT.equals(tenant)) {
-            return " for such messages (tenantMaxMessages, " + TenantText.ALSO_WITHOUT_TENANT + ")";
+            return " for such messages (tenantMaxMessages, " + ReleasedPhrase.NO_TENANT_FULL + ")";
         }
         return tenant == null ? "" : " for tenant " + tenant + " (tenantMaxMessages)";
     }

@@ -2,6 +2,8 @@ package io.raftqueue.internal.http;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.CodecException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.MembershipException;
 import io.raftqueue.MessageTooLargeException;
@@ -61,6 +63,7 @@ public enum Problem {
     private static final int MAX_DETAIL_LENGTH = 4_000;
 
     private final int status;
+    private final String code;
     private final String type;
     private final String title;
     private final @Nullable Class<? extends RaftQueueException> exception;
@@ -76,11 +79,21 @@ public enum Problem {
         this.exception = exception;
         this.status = status;
         this.title = title;
+        this.code = name;
         this.type = (isOutcomeUnknown(status) ? MAY_HAVE_BEEN_APPLIED : NOT_APPLIED) + name;
     }
 
-    /** One occurrence of a problem. */
-    public record Details(Problem problem, String detail) {}
+    /**
+     * One occurrence of a problem.
+     *
+     * @param cause null if it says no more than the problem
+     */
+    public record Details(Problem problem, @Nullable ErrorCause cause, String detail) {
+        /** Returns the most specific code: that of the cause, or else the last part of the type. */
+        public String code() {
+            return cause == null ? problem.code : cause.code().text();
+        }
+    }
 
     public String type() {
         return type;
@@ -91,15 +104,24 @@ public enum Problem {
     }
 
     public Response response(String text) {
+        return response(null, text);
+    }
+
+    private Response response(@Nullable ErrorCause cause, String text) {
         // The text may quote long client input.
         String detail = text.length() > MAX_DETAIL_LENGTH ? text.substring(0, MAX_DETAIL_LENGTH) + "…" : text;
-        Response response = Response.error(status, new Details(this, detail)).with("Cache-Control", "no-store");
+        Response response =
+                Response.error(status, new Details(this, cause, detail)).with("Cache-Control", "no-store");
         return status == UNAVAILABLE || status == TOO_MANY_REQUESTS ? response.with("Retry-After", "1") : response;
     }
 
     /** Returns an exception for a handler to throw to reject the request. */
     public Rejection reject(String detail) {
         return new Rejection(response(detail));
+    }
+
+    public Rejection reject(ErrorCause cause, String detail) {
+        return new Rejection(response(cause, detail));
     }
 
     public Rejection reject(String detail, String header, String value) {
@@ -117,10 +139,11 @@ public enum Problem {
         }
         String detail = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
         if (cause instanceof RefusedRequest rejected) {
-            return of(rejected.reason()).response(detail);
+            return of(rejected.reason()).response(rejected.errorCause(), detail);
         }
         if (cause instanceof IllegalArgumentException) {
-            return MALFORMED.response(detail);
+            return MALFORMED.response(
+                    cause instanceof InvalidRequestException invalid ? invalid.errorCause() : null, detail);
         }
         if (!(cause instanceof RaftQueueException queueException)) {
             return INTERNAL.response(detail);
@@ -128,7 +151,7 @@ public enum Problem {
         if (queueException.retry() == RaftQueueException.Retry.MAY_HAVE_BEEN_APPLIED) {
             return OUTCOME_UNKNOWN.response(detail);
         }
-        return of(queueException).response(detail);
+        return of(queueException).response(queueException.errorCause(), detail);
     }
 
     /** Whether a response with this status means that the request may or may not have been applied. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http;
 
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.text.TimeText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -90,8 +91,8 @@ public record Uri(List<String> path, List<Parameter> query) {
     public void allowOnly(SortedSet<String> names) {
         for (Parameter parameter : query) {
             if (!names.contains(parameter.name())) {
-                throw Problem.MALFORMED.reject("parameter " + abbreviate(parameter.name())
-                        + " is not known here; known: " + String.join(", ", names));
+                throw Problem.MALFORMED.reject(ReleasedPhrase.unknownParameter(abbreviate(parameter.name()))
+                        + " here; known: " + String.join(", ", names));
             }
         }
     }

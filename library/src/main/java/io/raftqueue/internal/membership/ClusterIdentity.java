@@ -1,5 +1,6 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
@@ -31,7 +32,7 @@ public final class ClusterIdentity {
     private final SegmentedLog log;
     private final Membership.Replica replica;
     private @Nullable UUID adopted;
-    private @Nullable String joinProblem;
+    private @Nullable JoinProblem joinProblem;
     private long joinProblemIndex;
 
     private final LimitedWarnings warnings = new LimitedWarnings(5, LOG::warn);
@@ -218,10 +219,11 @@ public final class ClusterIdentity {
             confirmRemoved();
             return;
         }
-        removedWhileJoining |= response.text().contains(MembershipChanges.REMOVED);
+        removedWhileJoining |= response.outcome() == AdminResponse.Status.JOIN_CANCELLED;
         switch (response.outcome()) {
-            case CONFLICT, UNREACHABLE, UNKNOWN_MEMBER ->
-                setJoinProblem("the cluster rejected this node: " + response.text(), now);
+            case CONFLICT, CHANGE_IN_PROGRESS, JOIN_CANCELLED, UNREACHABLE, UNKNOWN_MEMBER ->
+                setJoinProblem(
+                        new JoinProblem(ErrorCode.CONFLICT, "the cluster rejected this node: " + response.text()), now);
             case DONE, CATCHING_UP -> setJoinProblem(null, now);
             case TRY_AGAIN -> {}
         }
@@ -234,9 +236,9 @@ public final class ClusterIdentity {
     /**
      * @param reason why this node cannot join a cluster; null if there is no problem
      */
-    void setJoinProblem(@Nullable String reason, long now) {
+    void setJoinProblem(@Nullable JoinProblem reason, long now) {
         if (reason != null && !reason.equals(joinProblem)) {
-            warnings.add(reason, now);
+            warnings.add(reason.text(), now);
         }
         joinProblem = reason;
         joinProblemIndex = replica.appliedIndex();
@@ -250,7 +252,7 @@ public final class ClusterIdentity {
     }
 
     /** Returns why the cluster rejected this node, or null. The reason expires once this node applies new entries. */
-    public @Nullable String joinProblem() {
+    public @Nullable JoinProblem joinProblem() {
         return replica.appliedIndex() == joinProblemIndex ? joinProblem : null;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
@@ -56,7 +57,7 @@ final class Discovery {
 
     private final Map<String, Contact> contacts = new TreeMap<>();
     /** Descriptions of unexpected nodes, by address. */
-    private final Map<String, String> unexpectedNodes = new TreeMap<>();
+    private final Map<String, JoinProblem> unexpectedNodes = new TreeMap<>();
 
     /** Whether a node of the static membership is in a cluster, and was asked to add this one. */
     private boolean joining;
@@ -210,8 +211,10 @@ final class Discovery {
             contacts.put(response.raftAddress(), new Contact(incarnation, response, now));
             joinExistingCluster(response, now);
         } else if (expected != null && !asListed) {
-            unexpectedNodes.put(response.raftAddress(), describeUnexpected(expected, response));
-            cluster.setJoinProblem(String.join("; ", unexpectedNodes.values()), now);
+            unexpectedNodes.put(
+                    response.raftAddress(),
+                    new JoinProblem(ErrorCode.CONFLICT, describeUnexpected(expected, response)));
+            cluster.setJoinProblem(JoinProblem.of(unexpectedNodes.values()), now);
         } else if (asListed && cluster.id() == null) { // otherwise the other node will join this node's cluster
             contacts.put(response.raftAddress(), new Contact(incarnation, response, now));
             tryStaticBootstrap(now);
@@ -227,10 +230,12 @@ final class Discovery {
         requestJoin(response.raftAddress());
         if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS) {
             cluster.setJoinProblem(
-                    "cluster " + ClusterId.shortId(response.clusterId())
-                            + ", to which this node belongs, has no leader: start its members, each with "
-                            + "its own directory; if a majority of the directories is lost, stop all nodes and run "
-                            + "\"queue recover\" on a surviving one; to start a new cluster, stop them all",
+                    new JoinProblem(
+                            ErrorCode.NO_LEADER,
+                            "cluster " + ClusterId.shortId(response.clusterId())
+                                    + ", to which this node belongs, has no leader: start its members, each with "
+                                    + "its own directory; if a majority of the directories is lost, stop all nodes and run "
+                                    + "\"queue recover\" on a surviving one; to start a new cluster, stop them all"),
                     now);
         }
     }
@@ -249,8 +254,13 @@ final class Discovery {
             unexpectedNodes.remove(response.raftAddress());
             return;
         }
-        unexpectedNodes.put(response.raftAddress(), response.id() + " at " + response.raftAddress() + problem);
-        cluster.setJoinProblem(String.join("; ", unexpectedNodes.values()), now);
+        unexpectedNodes.put(
+                response.raftAddress(),
+                new JoinProblem(
+                        ErrorCode.CONFLICT,
+                        response.id() + " at " + response.raftAddress() + problem,
+                        response.clusterId() == null ? List.of(response.id()) : List.of()));
+        cluster.setJoinProblem(JoinProblem.of(unexpectedNodes.values()), now);
     }
 
     private @Nullable String wrongDirectory(Member missing, UUID incarnation, HelloResponse response, long now) {

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NoLeaderException;
@@ -139,10 +141,12 @@ public final class Membership {
     }
 
     /** Returns why this node is in no cluster or cannot participate in its own; null if no problem is known. */
-    public @Nullable String joinProblem() {
-        String rejection = cluster.joinProblem();
+    public @Nullable JoinProblem joinProblem() {
+        JoinProblem rejection = cluster.joinProblem();
         String awaited = discovery.describeAwaited();
-        return rejection != null || awaited == null ? rejection : "in no cluster yet: waiting for " + awaited;
+        return rejection != null || awaited == null
+                ? rejection
+                : new JoinProblem(ErrorCode.NO_CLUSTER, "in no cluster yet: waiting for " + awaited);
     }
 
     public Rejections rejections() {
@@ -482,6 +486,7 @@ public final class Membership {
                         .map(m -> m.id() + " (" + (m.httpAddress().isEmpty() ? m.raftAddress() : m.httpAddress()) + ")")
                         .collect(Collectors.joining(" or "));
         return new NoLeaderException(
+                ErrorCause.of(ErrorCode.REMOVED),
                 "not applied: " + node + " was removed from its cluster; try " + successors + ", or join it again");
     }
 }

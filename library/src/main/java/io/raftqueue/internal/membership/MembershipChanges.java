@@ -11,6 +11,7 @@ import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse.Status;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.text.ClusterId;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,12 +33,6 @@ final class MembershipChanges {
     static final int MAX_TASKS = 256;
     /** A learner that lags by at most this many entries is promoted. */
     static final long PROMOTION_LAG = 200;
-
-    /**
-     * Part of the response to a join that a removal cancelled. The joining node, of any release, looks for this text
-     * and stops retrying.
-     */
-    static final String REMOVED = "its removal was asked for after this join";
 
     /** A joining node retries within this time. */
     private static final long JOIN_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -138,7 +133,9 @@ final class MembershipChanges {
     }
 
     private static Verdict removedMeanwhile(String id) {
-        return conflict(id + " does not join: " + REMOVED + "; join it again if it should be a member");
+        return new Verdict(
+                Status.JOIN_CANCELLED,
+                id + " does not join: " + ReleasedPhrase.JOIN_CANCELLED + "; join it again if it should be a member");
     }
 
     void onHelloResponse(UUID incarnation, HelloResponse response, long now) {
@@ -194,7 +191,8 @@ final class MembershipChanges {
             return null;
         }
         return new Verdict(
-                Status.CONFLICT, "another membership change is still running; nothing was changed, repeat it later");
+                Status.CHANGE_IN_PROGRESS,
+                "another membership " + ReleasedPhrase.CHANGE_IN_PROGRESS + "; nothing was changed, repeat it later");
     }
 
     private Configuration current() {

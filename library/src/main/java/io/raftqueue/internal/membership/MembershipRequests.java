@@ -1,5 +1,7 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.MembershipException.Reason;
@@ -151,8 +153,14 @@ public final class MembershipRequests {
                     p.caller.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, response.text()));
                 }
             }
-            default -> p.caller.completeExceptionally(new MembershipException(Reason.CONFLICT, response.text()));
+            case CHANGE_IN_PROGRESS -> p.caller.completeExceptionally(conflict(ErrorCode.CHANGE_IN_PROGRESS, response));
+            case JOIN_CANCELLED -> p.caller.completeExceptionally(conflict(ErrorCode.JOIN_CANCELLED, response));
+            default -> p.caller.completeExceptionally(conflict(ErrorCode.CONFLICT, response));
         }
+    }
+
+    private static MembershipException conflict(ErrorCode code, AdminResponse response) {
+        return new MembershipException(Reason.CONFLICT, ErrorCause.of(code), response.text());
     }
 
     /** Converts the outcome of a request into the response for the requester. */
@@ -167,10 +175,12 @@ public final class MembershipRequests {
         if (failure instanceof MembershipException e) {
             return new AdminResponse(
                     requestId,
-                    switch (e.reason()) {
+                    switch (e.errorCause().code()) {
                         case UNREACHABLE -> AdminResponse.Status.UNREACHABLE;
-                        case CONFLICT -> AdminResponse.Status.CONFLICT;
-                        case UNKNOWN_MEMBER -> AdminResponse.Status.UNKNOWN_MEMBER;
+                        case NOT_FOUND -> AdminResponse.Status.UNKNOWN_MEMBER;
+                        case CHANGE_IN_PROGRESS -> AdminResponse.Status.CHANGE_IN_PROGRESS;
+                        case JOIN_CANCELLED -> AdminResponse.Status.JOIN_CANCELLED;
+                        default -> AdminResponse.Status.CONFLICT;
                     },
                     text);
         }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftMessageCodec;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -271,12 +272,35 @@ public sealed interface PeerMessage {
             CONFLICT(4),
             UNKNOWN_MEMBER(5),
             /** The receiver is not the leader, or has too many requests: retry. */
-            TRY_AGAIN(6);
+            TRY_AGAIN(6),
+            /** Released nodes know no further numbers, so this and the next are encoded as a conflict with a phrase. */
+            CHANGE_IN_PROGRESS(4, ReleasedPhrase.CHANGE_IN_PROGRESS),
+            JOIN_CANCELLED(4, ReleasedPhrase.JOIN_CANCELLED);
+
+            private final @Nullable ReleasedPhrase phrase;
 
             private final int number;
 
             Status(int number) {
+                this(number, null);
+            }
+
+            Status(int number, @Nullable ReleasedPhrase phrase) {
                 this.number = number;
+                this.phrase = phrase;
+            }
+
+            private String withPhrase(String text) {
+                return phrase == null || phrase.isIn(text) ? text : phrase + ": " + text;
+            }
+
+            private Status refinedBy(String text) {
+                for (Status status : values()) {
+                    if (status.number == number && status.phrase != null && status.phrase.isIn(text)) {
+                        return status;
+                    }
+                }
+                return this;
             }
 
             private static Status read(WireReader in) {
@@ -288,6 +312,10 @@ public sealed interface PeerMessage {
                 }
                 throw in.malformed("membership response of unknown outcome " + number);
             }
+        }
+
+        public AdminResponse {
+            text = outcome.withPhrase(text);
         }
 
         /** Returns the text on one line, whatever the peer sent, because logs and responses quote it. */
@@ -302,7 +330,10 @@ public sealed interface PeerMessage {
         }
 
         static PeerMessage read(WireReader in) {
-            return new AdminResponse(in.getLong(), Status.read(in), in.getShortString("text"));
+            long requestId = in.getLong();
+            Status status = Status.read(in);
+            String text = in.getShortString("text");
+            return new AdminResponse(requestId, status.refinedBy(text), text);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
@@ -57,12 +59,14 @@ final class AckResults {
         }
         SizeLimit exceeded = SizeLimit.exceededBy(body, node.limits.maxMessageBytes());
         if (exceeded == SizeLimit.PAYLOAD || exceeded == SizeLimit.METADATA) {
-            throw new MessageTooLargeException("a result in queue " + queue + " has "
-                    + (exceeded == SizeLimit.PAYLOAD
-                            ? body.size() + " bytes, more than the limit of " + node.limits.maxMessageBytes()
-                                    + " (maxMessageBytes)"
-                            : "more than " + MessageBody.MAX_METADATA_LENGTH + " characters of headers")
-                    + "; its message was not acknowledged: store the result elsewhere, and return a reference");
+            throw new MessageTooLargeException(
+                    ErrorCause.of(ErrorCode.TOO_LARGE, queue),
+                    "a result in queue " + queue + " has "
+                            + (exceeded == SizeLimit.PAYLOAD
+                                    ? body.size() + " bytes, more than the limit of " + node.limits.maxMessageBytes()
+                                            + " (maxMessageBytes)"
+                                    : "more than " + MessageBody.MAX_METADATA_LENGTH + " characters of headers")
+                            + "; its message was not acknowledged: store the result elsewhere, and return a reference");
         }
         return body;
     }

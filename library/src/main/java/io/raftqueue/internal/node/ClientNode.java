@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeStatus;
@@ -48,7 +49,9 @@ final class ClientNode extends ReplicatedNode {
                 0,
                 List.of(),
                 notReady,
-                Map.of(),
+                notReady.isEmpty()
+                        ? Map.of()
+                        : Map.of("not_ready", (isClosed() ? ErrorCode.CLOSING : ErrorCode.NO_LEADER).text()),
                 Map.of(),
                 Map.of(),
                 notReady.isEmpty() ? null : notReady.get(0),

@@ -2,10 +2,10 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
-import io.raftqueue.KeyReusedException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
-import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
@@ -463,18 +463,7 @@ final class Leases<T> implements WorkSource<T> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
-                        if (refused.reason() == Result.Refusal.TOO_LARGE || refused.namesCause()) {
-                            throw node.refusals.of(
-                                    all.get(Math.max(0, refused.at())).queue(), refused);
-                        } else if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
-                            throw node.refusals.of(queue.name(), refused);
-                        }
-                        throw refused.reason() == Result.Refusal.KEY_REUSED
-                                ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()
-                                        + " was already acknowledged with different sends: only those were sent")
-                                : new QueueFullException("message " + delivery.id() + " of queue " + queue.name()
-                                        + " was not acknowledged, and nothing was sent: one of the target "
-                                        + "queues is full, or there are too many queues");
+                        throw node.refusals.ofAck(queue.name(), delivery.id(), all, refused);
                     }
                     throw stale(delivery.id());
                 });
@@ -482,9 +471,11 @@ final class Leases<T> implements WorkSource<T> {
 
     @Override
     public StaleDeliveryException stale(long id) {
-        return new StaleDeliveryException("nothing was done for message " + id + " of queue " + queue.name()
-                + ": its lease ended, and it has since been redelivered, dead-lettered or removed, so it "
-                + "may be processed twice. Extend the lease during processing, or configure a longer one");
+        return new StaleDeliveryException(
+                ErrorCause.of(ErrorCode.STALE_DELIVERY, queue.name()),
+                "nothing was done for message " + id + " of queue " + queue.name()
+                        + ": its lease ended, and it has since been redelivered, dead-lettered or removed, so it "
+                        + "may be processed twice. Extend the lease during processing, or configure a longer one");
     }
 
     private final class Batch implements Deliveries<T> {

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.backend.QueueBackend;
@@ -101,17 +104,27 @@ record Redriver(ReplicatedNode node, ReplicatedQueue<?> queue) {
     }
 
     private RuntimeException refusal(String target, Result result) {
-        String reason = !(result instanceof Result.Refused refused)
-                ? null
-                : switch (refused.reason()) {
-                    case NO_SUCH_QUEUE -> "there is no queue " + queue.name();
-                    case QUEUE_REQUIRED -> "there is no queue " + target + "; create it first, by configuring it";
-                    case DEAD_LETTER_KIND ->
-                        "either both or neither of the source and queue " + target + " must be an SQS FIFO queue";
-                    default -> null;
-                };
-        return reason == null
-                ? node.refusals.of(queue.name(), result)
-                : new IllegalArgumentException("nothing was redriven: " + reason);
+        if (!(result instanceof Result.Refused refused)) {
+            return node.refusals.of(queue.name(), result);
+        }
+        return switch (refused.reason()) {
+            case NO_SUCH_QUEUE ->
+                notRedriven(ErrorCode.NO_SUCH_QUEUE, queue.name(), "there is no queue " + queue.name());
+            case QUEUE_REQUIRED ->
+                notRedriven(
+                        ErrorCode.NO_SUCH_QUEUE,
+                        target,
+                        "there is no queue " + target + "; create it first, by configuring it");
+            case DEAD_LETTER_KIND ->
+                notRedriven(
+                        ErrorCode.MALFORMED,
+                        target,
+                        "either both or neither of the source and queue " + target + " must be an SQS FIFO queue");
+            default -> node.refusals.of(queue.name(), result);
+        };
+    }
+
+    private static InvalidRequestException notRedriven(ErrorCode code, @Nullable String queue, String reason) {
+        return new InvalidRequestException(ErrorCause.of(code, queue), "nothing was redriven: " + reason);
     }
 }

@@ -136,7 +136,7 @@ final class ReplicatedRawQueues implements RawQueues {
         if (isRefused(result, Result.Refusal.NO_SUCH_QUEUE)
                 || isRefused(result, Result.Refusal.QUEUE_REQUIRED)
                 || (result instanceof Result.Deleted deleted && !deleted.existed())) {
-            throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + queue);
+            throw RefusedRequest.noSuchQueue(queue);
         }
         return result;
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -47,14 +49,14 @@ final class RequestNumbering implements Supplier<UnaryOperator<Command>> {
                                                 + "longer cached")
                                 + ": nothing was done now, but an earlier attempt may have been applied; "
                                 + "start a new session with number 1");
-            case NO_SUCH_QUEUE ->
-                throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + queue);
+            case NO_SUCH_QUEUE -> throw RefusedRequest.noSuchQueue(queue);
             case LEASED ->
                 throw new RefusedRequest(
                         RefusedRequest.Reason.LEASED, "the message is leased: delete it after the lease has expired");
             // Not "overloaded", which would make the client retry the same number and get the same cached result.
             case TOO_MANY_KEYS ->
                 throw new QueueFullException(
+                        ErrorCause.of(ErrorCode.TOO_MANY_KEYS, queue),
                         String.valueOf(refusals.of(queue, refused).getMessage()));
             default -> result;
         };

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.SendOptions;
@@ -70,8 +72,10 @@ final class SendCommands<T> {
             payloads.limits.checkBatch(number, bytes);
             withHeaders += sending.message().size() + sending.message().metadataLength();
             if (batches.isTooLarge(withHeaders) && node.backend.storesBatches()) {
-                throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message "
-                        + number + " on: " + batches.tooLarge());
+                throw new MessageTooLargeException(
+                        ErrorCause.of(ErrorCode.TOO_LARGE, queue),
+                        "the batch for queue " + queue + " is too large from message " + number + " on: "
+                                + batches.tooLarge());
             } else if (!memory.growTo(withHeaders)) {
                 throw new OverloadedException(
                         "the batch for queue " + queue + " cannot be sent now: " + batches.refusal());

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.Feature;
@@ -61,28 +64,49 @@ final class SettingsChange {
             return;
         }
         String prefix = "deadLetterQueue of queue " + queue + " cannot be " + target + ": ";
-        String reason = !(result instanceof Result.Refused refused)
-                ? null
-                : switch (refused.reason()) {
-                    case EXPIRES_FIRST -> expiresBeforeDelivery(queue);
-                    case FIFO_FIXED -> "whether queue " + queue + " is a FIFO queue is fixed when it is created";
-                    case TOO_MANY_LABELS ->
-                        "queue " + queue + " would have more than " + QueueMetadata.MAX_LABELS + " labels; remove some";
-                    case NO_DEAD_LETTER_QUEUE -> prefix + "there is no such queue; create it first, by configuring it";
-                    case DEAD_LETTER_KIND -> prefix + "either both or neither must be an SQS FIFO queue";
-                    case DEAD_LETTER_CYCLE -> prefix + "its dead letters would return to it; choose another queue";
-                    default -> null;
-                };
-        throw reason == null ? node.refusals.of(queue, result) : nothingChanged(reason);
+        if (!(result instanceof Result.Refused refused)) {
+            throw node.refusals.of(queue, result);
+        }
+        throw switch (refused.reason()) {
+            case EXPIRES_FIRST -> expiresBeforeDelivery(queue);
+            case FIFO_FIXED ->
+                nothingChanged(
+                        ErrorCode.MALFORMED,
+                        queue,
+                        "whether queue " + queue + " is a FIFO queue is fixed when it is created");
+            case TOO_MANY_LABELS ->
+                nothingChanged(
+                        ErrorCode.MALFORMED,
+                        queue,
+                        "queue " + queue + " would have more than " + QueueMetadata.MAX_LABELS
+                                + " labels; remove some");
+            case NO_DEAD_LETTER_QUEUE ->
+                nothingChanged(
+                        ErrorCode.NO_SUCH_QUEUE,
+                        target,
+                        prefix + "there is no such queue; create it first, by configuring it");
+            case DEAD_LETTER_KIND ->
+                nothingChanged(
+                        ErrorCode.MALFORMED, target, prefix + "either both or neither must be an SQS FIFO queue");
+            case DEAD_LETTER_CYCLE ->
+                nothingChanged(
+                        ErrorCode.QUEUE_CYCLE,
+                        target,
+                        prefix + "its dead letters would return to it; choose another queue");
+            default -> node.refusals.of(queue, result);
+        };
     }
 
-    private static IllegalArgumentException nothingChanged(String reason) {
-        return new IllegalArgumentException("nothing was changed: " + reason);
+    private static InvalidRequestException nothingChanged(ErrorCode code, @Nullable String queue, String reason) {
+        return new InvalidRequestException(ErrorCause.of(code, queue), "nothing was changed: " + reason);
     }
 
-    private static String expiresBeforeDelivery(String queue) {
-        return "a new message of queue " + queue
-                + " would expire before it can be received; its delay must be shorter than its time to live";
+    private static InvalidRequestException expiresBeforeDelivery(String queue) {
+        return nothingChanged(
+                ErrorCode.EXPIRES_BEFORE_DELIVERY,
+                queue,
+                "a new message of queue " + queue
+                        + " would expire before it can be received; its delay must be shorter than its time to live");
     }
 
     private void runOnNewThread(Runnable task) {
@@ -96,7 +120,7 @@ final class SettingsChange {
         deadLetterQueue = SettingValues.changedDeadLetterQueue(current, updated);
         if (updated.expiresBeforeDelivery(false, -1, -1)
                 && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
-            throw nothingChanged(expiresBeforeDelivery(queue));
+            throw expiresBeforeDelivery(queue);
         }
         int formatLevel = node.backend.formatLevel();
         Map<Setting, Long> limits = Map.of(
@@ -122,8 +146,11 @@ final class SettingsChange {
         var ttl =
                 new TimeToLiveChange(node, queue, current.get(Setting.TIME_TO_LIVE), updated.get(Setting.TIME_TO_LIVE));
         if (!ttl.grows()) {
-            throw nothingChanged("only a longer timeToLive can be applied to the waiting messages of queue " + queue
-                    + "; a shorter one is for later sends");
+            throw nothingChanged(
+                    ErrorCode.MALFORMED,
+                    queue,
+                    "only a longer timeToLive can be applied to the waiting messages of queue " + queue
+                            + "; a shorter one is for later sends");
         }
         // A large backlog may outlast the deadline, and must not be left with the old setting.
         return ttl.extendAround(() -> node.backend.submit(configure, node.deadline(node.limits.timeout())));

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,7 +132,11 @@ final class AtomicSend {
     Result.@Nullable Refused checkWithAck(QueueData queue, TrackedMessage message) {
         ackedQueue = queue.uid();
         ackedId = message.id;
-        Target target = new Target(queue, 0);
+        int first = IntStream.range(0, sendings.size())
+                .filter(position -> queueAt.apply(position).equals(queue.name()))
+                .findFirst()
+                .orElse(0);
+        Target target = new Target(queue, first);
         target.add(new Counted(queue, message), -1);
         targets.put(queue.name(), target);
         return check();
@@ -359,6 +364,9 @@ final class AtomicSend {
             if ((target.positions.get(i) || queueAt.apply(i).equals(queue.name())) && isTenantFull(queue, target, i)) {
                 OutgoingMessage item = sendings.get(i);
                 String tenant = TenantRules.nameOf(item.message(), queues.rules());
+                if (queues.rules().has(Rule.NAMES_WHAT_IS_FULL)) {
+                    return refused(Refusal.QUEUE_FULL, target, i, TenantRules.inRefusal(tenant));
+                }
                 String none = target.isForwarded(i) ? Result.Refused.NO_TENANT : null;
                 return refused(Refusal.QUEUE_FULL, target, i, item.scheduling().hasTenant() ? tenant : none);
             }

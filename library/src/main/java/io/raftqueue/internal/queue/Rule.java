@@ -89,7 +89,9 @@ enum Rule {
     /** A queue records whether it has ever leased a message. */
     RECORDS_FIRST_LEASE(CommandCodec.LEVEL_9),
     /** The state accepts as many idempotency keys as a snapshot can hold. Each node admits only those that fit its heap. */
-    KEYS_FOLLOW_HEAP(CommandCodec.LEVEL_9);
+    KEYS_FOLLOW_HEAP(CommandCodec.LEVEL_9),
+    /** Every send that a tenant's limit refuses names the tenant, and a refused ack identifies the offending send. */
+    NAMES_WHAT_IS_FULL(CommandCodec.LEVEL_10);
 
     /** The lowest level at which the rule holds. */
     final int level;

@@ -41,7 +41,7 @@ final class SendRules {
         }
         long bytes = 0;
         Map<String, Long> tenants = queue.setting(Setting.TENANT_MAX_MESSAGES) > 0 ? new TreeMap<>() : null;
-        boolean tenantFull = false;
+        Result.Refused tenantFull = null;
         for (int i = 0; i < messages.size(); i++) {
             MessageBody message = messages.get(i);
             if (queue.settings().isTooLarge(message)) {
@@ -50,12 +50,18 @@ final class SendRules {
             bytes += message.size();
             if (tenants != null) {
                 String tenant = TenantRules.nameOf(message, queues.rules());
-                tenantFull |= !TenantRules.hasCapacityFor(queue, tenant, tenants.merge(tenant, 1L, Long::sum));
+                if (tenantFull == null
+                        && !TenantRules.hasCapacityFor(queue, tenant, tenants.merge(tenant, 1L, Long::sum))) {
+                    tenantFull = new Result.Refused(Refusal.QUEUE_FULL, i, TenantRules.inRefusal(tenant));
+                }
             }
         }
-        if (tenantFull || !queue.hasCapacityFor(messages.size(), bytes)) {
+        boolean fits = queue.hasCapacityFor(messages.size(), bytes);
+        if (tenantFull != null || !fits) {
             queue.countRefused(messages.size());
-            return new Result.Refused(Refusal.QUEUE_FULL);
+            return tenantFull != null && fits && queues.rules().has(Rule.NAMES_WHAT_IS_FULL)
+                    ? tenantFull
+                    : new Result.Refused(Refusal.QUEUE_FULL);
         }
         long firstId = queue.nextId();
         batch.runs.stored(queue.uid(), queue.nextBody(), messages.size(), batch.slot);
@@ -218,7 +224,9 @@ final class SendRules {
         AtomicSend send = atomicSend(command.sends(), Keys.IGNORED, batch);
         Result.Refused refused = send.checkWithAck(queue, acked);
         if (refused != null) {
-            boolean positioned = refused.reason() == Refusal.TOO_LARGE || refused.namesCause();
+            boolean positioned = queues.rules().has(Rule.NAMES_WHAT_IS_FULL)
+                    || refused.reason() == Refusal.TOO_LARGE
+                    || refused.namesCause();
             return positioned ? refused : new Result.Refused(refused.reason());
         }
         List<Long> ids = ids(send.store());

@@ -161,4 +161,9 @@ final class TenantRules {
             queue.tracked.useTenants().read(in);
         }
     }
+
+    /** Returns the name by which a refusal reports this tenant. */
+    static String inRefusal(String tenant) {
+        return tenant.equals(NO_NAME) ? Result.Refused.NO_TENANT : tenant;
+    }
 }

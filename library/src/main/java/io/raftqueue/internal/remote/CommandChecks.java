@@ -1,5 +1,7 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NotAllowedException;
@@ -39,8 +41,10 @@ public final class CommandChecks {
     }
 
     private static NotAllowedException notAllowed(ClientRole role, String queue) {
-        return new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
-                + ", which the client's token does not have; grant it in the access file");
+        return new NotAllowedException(
+                ErrorCause.of(ErrorCode.NOT_ALLOWED, queue),
+                "not applied: this needs role " + role.word() + " for queue " + queue
+                        + ", which the client's token does not have; grant it in the access file");
     }
 
     /**
@@ -57,23 +61,29 @@ public final class CommandChecks {
         }
         String violation = MetadataLimits.violation(command);
         if (violation != null) {
-            throw new MessageTooLargeException("not applied: " + violation);
+            throw new MessageTooLargeException(
+                    ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()), "not applied: " + violation);
         }
         long all = 0;
         for (int i = 0; i < command.bodies() && MetadataLimits.hasPayloads(command); i++) {
             int size = command.body(i).size();
             all += size;
             if (size > options.maxMessageBytes() && i >= command.unwrap().bodies()) {
-                throw new MessageTooLargeException("nothing was acknowledged in queue " + command.queue()
-                        + ": a result has " + size + " bytes, more than the " + options.maxMessageBytes()
-                        + " that the server accepts; return a reference, or raise its limit");
+                throw new MessageTooLargeException(
+                        ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()),
+                        "nothing was acknowledged in queue " + command.queue()
+                                + ": a result has " + size + " bytes, more than the " + options.maxMessageBytes()
+                                + " that the server accepts; return a reference, or raise its limit");
             } else if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
-                throw new MessageTooLargeException("nothing was sent to queue " + command.queue() + ": "
-                        + (size > options.maxMessageBytes()
-                                ? "message " + (i + 1) + " has " + size + " bytes, more than the "
-                                        + options.maxMessageBytes()
-                                : "its messages have more than the " + options.maxBatchBytes() + " bytes together")
-                        + " that the server accepts");
+                throw new MessageTooLargeException(
+                        ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()),
+                        "nothing was sent to queue " + command.queue() + ": "
+                                + (size > options.maxMessageBytes()
+                                        ? "message " + (i + 1) + " has " + size + " bytes, more than the "
+                                                + options.maxMessageBytes()
+                                        : "its messages have more than the " + options.maxBatchBytes()
+                                                + " bytes together")
+                                + " that the server accepts");
             }
         }
         long bytes = maxFetchBytes(command);

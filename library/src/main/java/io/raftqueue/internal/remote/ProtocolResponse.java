@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.QueueStatsCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -59,11 +60,33 @@ public record ProtocolResponse(
         return (version == ClientRequest.VERSION_1 ? withoutNewerRefusals() : this).write(version);
     }
 
+    /** Returns this response in terms that a client of this level knows: see {@link ClientRequest#LEVEL_HEADER}. */
+    public ProtocolResponse forClient(int clientLevel) {
+        if (Feature.ERROR_CAUSES.isIn(clientLevel)
+                || (failures.isEmpty() && results.stream().noneMatch(Result.Refused.class::isInstance))) {
+            return this;
+        }
+        List<@Nullable Result> known = new ArrayList<>(results);
+        for (int i = 0; i < known.size(); i++) {
+            if (known.get(i) instanceof Result.Refused refused
+                    && refused.queue() == null
+                    && refused.tenant() != null
+                    && (refused.tenant().equals(Result.Refused.NO_TENANT) || !Feature.TENANTS.isIn(clientLevel))) {
+                known.set(i, new Result.Refused(refused.reason(), refused.at() > 0 ? refused.at() : -1));
+            }
+        }
+        Map<Integer, ClientFailure> plain = new HashMap<>(failures);
+        plain.replaceAll((position, failure) -> failure.withoutCause());
+        var older = new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, queues, known, plain, bodies, messages);
+        return Feature.TOPICS.isIn(clientLevel) ? older : older.withoutTopicRefusals();
+    }
+
     /**
      * Translates the refusals that name a queue for clients below level 9. A full subscriber stays a full queue, for which
      * their programs wait; the status line, which they quote in the exception, names it.
      */
-    public ProtocolResponse withoutTopicRefusals() {
+    private ProtocolResponse withoutTopicRefusals() {
         if (results.stream().noneMatch(result -> result instanceof Result.Refused refused && refused.queue() != null)) {
             return this;
         }
@@ -140,8 +163,7 @@ public record ProtocolResponse(
                         .toList());
         out.putVarint(encoded.length).putBytes(encoded);
         out.putVarint(failures.size());
-        failures.forEach((position, failure) ->
-                out.putVarint(position).putByte(failure.kind().number).putString(failure.text()));
+        failures.forEach((position, failure) -> failure.write(out.putVarint(position)));
         out.putVarint(bodies.size());
         for (Body body : bodies) {
             out.putVarint(body.queue()).putVarint(body.body()).putVarint(body.bytes().length);
@@ -185,10 +207,7 @@ public record ProtocolResponse(
         Map<Integer, ClientFailure> failures = new HashMap<>();
         for (int remaining = in.getCount(0, Integer.MAX_VALUE, 3, "number of failures"); remaining > 0; remaining--) {
             int position = in.getSmallNumber("position of a failure");
-            failures.put(
-                    position,
-                    new ClientFailure(
-                            ClientFailure.Kind.of(in.getByte()), in.getString(in.remaining(), "text of a failure")));
+            failures.put(position, ClientFailure.read(in));
             if (position < results.size()) {
                 results.set(position, null);
             }

@@ -15,12 +15,12 @@ public interface ClientEndpoint {
     /**
      * Handles a request. Rejections are reported in the response.
      *
-     * @param knowsLevel9 whether the request had {@link ClientRequest#LEVEL_HEADER}
+     * @param clientLevel the value of {@link ClientRequest#LEVEL_HEADER}, or 0
      * @param endWait complete it to end a long poll. The result is then cancelled, unless a lease is being applied
      */
     CompletableFuture<byte[]> respond(
             ClientRequest.Envelope envelope,
-            boolean knowsLevel9,
+            int clientLevel,
             ClientPermissions permissions,
             CompletableFuture<Void> endWait);
 }

@@ -1,5 +1,9 @@
 package io.raftqueue.internal.spi;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The state machine's rejection of a numbered request, for which the public API has no exception. Inspecting the queue
  * is no substitute: a retried request needs its original result, and the queue may have changed since.
@@ -16,10 +20,26 @@ public final class RefusedRequest extends RuntimeException {
     }
 
     private final Reason reason;
+    private final @Nullable ErrorCause errorCause;
 
     public RefusedRequest(Reason reason, String message) {
+        this(reason, null, message);
+    }
+
+    private RefusedRequest(Reason reason, @Nullable ErrorCause errorCause, String message) {
         super(message, null, false, false);
+        this.errorCause = errorCause;
         this.reason = reason;
+    }
+
+    public static RefusedRequest noSuchQueue(String queue) {
+        return new RefusedRequest(
+                Reason.NO_SUCH_QUEUE, ErrorCause.of(ErrorCode.NO_SUCH_QUEUE, queue), "there is no queue " + queue);
+    }
+
+    /** Returns null if the reason says it all. */
+    public @Nullable ErrorCause errorCause() {
+        return errorCause;
     }
 
     public Reason reason() {

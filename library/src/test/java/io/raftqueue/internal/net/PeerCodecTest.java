@@ -23,6 +23,7 @@ import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +32,16 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The wire format between members is pinned, and safe to decode from untrusted input. */
 @Tag("deterministic")
 public class PeerCodecTest {
+    /** These have no encoding of their own: see {@link #aSpecificConflictSurvivesAnyWording}. */
+    private static final EnumSet<AdminResponse.Status> PHRASED =
+            EnumSet.of(AdminResponse.Status.CHANGE_IN_PROGRESS, AdminResponse.Status.JOIN_CANCELLED);
+
     private static final UUID CLUSTER = new UUID(0x1111, 0x2222);
     private static final UUID SENDER = new UUID(0x3333, 0x4444);
     private static final UUID TARGET = new UUID(0x5555, 0x6666);
@@ -71,7 +78,7 @@ public class PeerCodecTest {
         all.put("found", from(new InitialConfiguration(configuration("app1:3001"))));
         all.put("admin-join", from(new Admin(5, Admin.Kind.JOIN, "nöde", "app4:3001", false, 10_000)));
         all.put("admin-remove", from(new Admin(6, Admin.Kind.REMOVE, "node03", "", true, 10_000)));
-        for (AdminResponse.Status outcome : AdminResponse.Status.values()) {
+        for (AdminResponse.Status outcome : EnumSet.complementOf(PHRASED)) {
             all.put("admin-answer-" + outcome, from(new AdminResponse(5, outcome, "why")));
         }
         all.put("snapshot-chunk", from(new SnapshotChunk(7, 100, 3, 4096, true, new byte[] {9, 8})));
@@ -223,5 +230,21 @@ public class PeerCodecTest {
                 PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Status.CONFLICT, oversized + oversized)));
         assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
                 .startsWith("xxx");
+    }
+
+    /** Released nodes know only the conflict, and look for these words in it. */
+    @ParameterizedTest
+    @CsvSource({
+        "CHANGE_IN_PROGRESS, change is still running",
+        "JOIN_CANCELLED, its removal was asked for after this join"
+    })
+    void aSpecificConflictSurvivesAnyWording(AdminResponse.Status status, String phrase) {
+        byte[] bytes = PeerCodec.encode(from(new AdminResponse(5, status, "reworded")));
+
+        assertThat(bytes)
+                .isEqualTo(PeerCodec.encode(
+                        from(new AdminResponse(5, AdminResponse.Status.CONFLICT, phrase + ": reworded"))));
+        assertThat(((AdminResponse) PeerCodec.decode(bytes).message()).outcome())
+                .isEqualTo(status);
     }
 }

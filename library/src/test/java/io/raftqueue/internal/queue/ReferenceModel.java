@@ -1069,10 +1069,15 @@ final class ReferenceModel {
             }
             then.add(new Message(0, messages.get(i).message(), 0, 0));
         }
-        if (exceedsCapacity(queue, then)
-                || then.stream().anyMatch(each -> queue.tenants.overflows(each.tenant(), then))) {
+        Result.Refused full = exceedsCapacity(queue, then) ? new Result.Refused(Refusal.QUEUE_FULL) : null;
+        for (int i = 0; full == null && i < messages.size(); i++) {
+            int count = then.size() - messages.size() + i + 1;
+            String tenant = then.get(count - 1).tenant();
+            full = queue.tenants.overflows(tenant, then.subList(0, count)) ? tenantFull(i, tenant) : null;
+        }
+        if (full != null) {
             queue.refused += messages.size();
-            return new Result.Refused(Result.Refusal.QUEUE_FULL);
+            return full;
         }
         long firstId = queue.nextId;
         messages.forEach(message -> add(queue, message));
@@ -1267,15 +1272,16 @@ final class ReferenceModel {
         return queues.size() + created > maxQueues ? new Result.Refused(Refusal.TOO_MANY_QUEUES) : null;
     }
 
-    /** The result names the tenant only to a sender that knows tenants. */
+    private static Result.Refused tenantFull(int position, String tenant) {
+        return new Result.Refused(Refusal.QUEUE_FULL, position, tenant.isEmpty() ? Result.Refused.NO_TENANT : tenant);
+    }
+
     private Result.Refused checkTenants(List<TargetedSend> sends, Draft draft) {
         for (int i = 0; i < sends.size(); i++) {
             String tenant = new Message(0, sends.get(i).message(), 0, 0).tenant();
             if ((queues.get(sends.get(i).queue()) == draft.queue || draft.copies.has(i))
                     && draft.queue.tenants.overflows(tenant, draft.live)) {
-                boolean named = sends.get(i).sending().scheduling().hasTenant();
-                String none = draft.copies.has(i) ? Result.Refused.NO_TENANT : null;
-                return new Result.Refused(Refusal.QUEUE_FULL, i, named ? tenant : none);
+                return tenantFull(i, tenant);
             }
         }
         return null;
@@ -1431,9 +1437,7 @@ final class ReferenceModel {
         }
         Result.Refused refused = check(ack.sends(), KeyUse.IGNORED, done);
         if (refused != null) {
-            return refused.reason() == Refusal.TOO_LARGE || refused.namesCause()
-                    ? refused
-                    : new Result.Refused(refused.reason());
+            return refused;
         }
         List<TargetedSend> sends = ack.sends()
                 .subList(

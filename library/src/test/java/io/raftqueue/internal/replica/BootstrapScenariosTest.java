@@ -126,7 +126,7 @@ class BootstrapScenariosTest {
         scenario.advance(10);
 
         assertThat(a.core.consensus.leader()).isNull();
-        assertThat(a.core.membership.joinProblem()).contains("b at host2:3001 is in cluster");
+        assertThat(a.core.membership.joinProblem().text()).contains("b at host2:3001 is in cluster");
     }
 
     private static SimulatedMember start(NodeScenario scenario, String name, String... members) {

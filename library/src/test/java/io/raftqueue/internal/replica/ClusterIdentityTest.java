@@ -198,7 +198,7 @@ class ClusterIdentityTest {
                 core,
                 new AdminResponse(
                         MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Status.CONFLICT, "stop one of them"));
-        assertThat(core.membership.cluster().joinProblem()).contains("stop one of them");
+        assertThat(core.membership.cluster().joinProblem().text()).contains("stop one of them");
         node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.voters(2))));
         assertThat(core.membership.cluster().joinProblem()).isNull();
     }

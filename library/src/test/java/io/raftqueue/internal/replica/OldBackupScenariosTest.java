@@ -34,7 +34,7 @@ class OldBackupScenariosTest {
         scenario.advance(30);
 
         assertThat(scenario.leaderOrNull()).isNull();
-        assertThat(survivor.core.membership.cluster().joinProblem())
+        assertThat(survivor.core.membership.cluster().joinProblem().text())
                 .contains(replaced.name + " at " + replaced.address, "has no vote", "newer backup");
     }
 }

@@ -23,7 +23,7 @@ final class OperatorAdvice {
             if (m.stopped) {
                 followStopMessage(m);
             } else if (m.up && m.core.membership.cluster().joinProblem() != null) {
-                follow(m, m.core.membership.cluster().joinProblem());
+                follow(m, m.core.membership.cluster().joinProblem().text());
             }
         }
     }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.MembershipException;
@@ -166,6 +167,9 @@ class RemovalScenariosTest {
         assertThat(join.handle((done, failure) -> failure).join())
                 .isInstanceOfSatisfying(
                         MembershipException.class, e -> assertThat(e.reason()).isEqualTo(Reason.CONFLICT))
+                .isInstanceOfSatisfying(
+                        MembershipException.class,
+                        e -> assertThat(e.errorCause().code()).isEqualTo(ErrorCode.JOIN_CANCELLED))
                 .hasMessageContaining("its removal was asked for after this join");
     }
 

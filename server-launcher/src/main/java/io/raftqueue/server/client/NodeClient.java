@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ConnectionErrors;
@@ -13,6 +14,7 @@ import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.time.Clock;
 import java.io.EOFException;
 import java.io.IOException;
@@ -145,9 +147,26 @@ public final class NodeClient {
             return json().path("type").asText("").endsWith(":use-https");
         }
 
-        /** Whether the node does not know this query parameter, because it is older. */
+        /** Whether the node does not know this query parameter. One that sends error codes knows all that this release uses. */
         public boolean rejectsParameter(String name) {
-            return status() == 400 && detail().startsWith("parameter \"" + name + "\" is not known");
+            return status() == 400
+                    && !json().has("code")
+                    && detail().startsWith(ReleasedPhrase.unknownParameter('"' + name + '"'));
+        }
+
+        /** Returns the cause of a node's error, or null if it is not known. */
+        public @Nullable ErrorCode code() {
+            JsonNode code = json().path("code");
+            if (problem() == null) {
+                return null;
+            } else if (code.isTextual()) {
+                return ErrorCode.fromText(code.asText());
+            } else if (status == 409 && ReleasedPhrase.CHANGE_IN_PROGRESS.isIn(detail())) {
+                return ErrorCode.CHANGE_IN_PROGRESS;
+            } else if (status == 404 && ReleasedPhrase.NO_SUCH_QUEUE.isIn(detail())) {
+                return ErrorCode.NO_SUCH_QUEUE;
+            }
+            return status == 404 && ReleasedPhrase.NO_SUCH_ROUTE.isIn(detail()) ? ErrorCode.NO_SUCH_ROUTE : null;
         }
 
         /**

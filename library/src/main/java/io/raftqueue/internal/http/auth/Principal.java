@@ -1,9 +1,12 @@
 package io.raftqueue.internal.http.auth;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.text.Name;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +69,7 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
     /** Rejects the request with 403 if the caller lacks this role for the queue. */
     public void check(ClientRole role, String queue) {
         if (!admits(queue, role)) {
-            throw forbidden(role, "queue " + Uri.abbreviate(queue));
+            throw forbidden(role, queue);
         }
     }
 
@@ -101,21 +104,27 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
             case NAMED_QUEUE -> check(role, permission.queue());
             case ANY_QUEUE -> {
                 if (!client.maySomewhere(role)) {
-                    throw forbidden(role, "some queue");
+                    throw forbidden(role, null, "some queue");
                 }
             }
             case ALL_QUEUES -> {
                 if (!client.mayEverywhere(role)) {
-                    throw forbidden(role, "all queues");
+                    throw forbidden(role, null, "all queues");
                 }
             }
         }
     }
 
-    /** Returns the rejection for a caller that lacks this role. */
+    /** Returns the rejection for a caller that lacks this role for this queue. */
     public Problem.Rejection forbidden(ClientRole role, String queue) {
-        return Problem.NOT_ALLOWED.reject("this needs role " + role.word() + " for " + queue + ", and client " + name()
-                + " has only: " + (client == null ? "nothing" : client.allowed())
-                + "; to grant it, edit the client's line in the access file");
+        return forbidden(role, Name.isValid(queue) ? queue : null, "queue " + Uri.abbreviate(queue));
+    }
+
+    private Problem.Rejection forbidden(ClientRole role, @Nullable String queue, String scope) {
+        return Problem.NOT_ALLOWED.reject(
+                ErrorCause.of(ErrorCode.NOT_ALLOWED, queue),
+                "this needs role " + role.word() + " for " + scope + ", and client " + name()
+                        + " has only: " + (client == null ? "nothing" : client.allowed())
+                        + "; to grant it, edit the client's line in the access file");
     }
 }

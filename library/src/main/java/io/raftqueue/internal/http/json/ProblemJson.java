@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.json;
 
+import io.raftqueue.ErrorCause;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -16,6 +17,14 @@ public enum ProblemJson implements ErrorFormat {
             json.writeStringField("title", problem.title());
             json.writeNumberField("status", bare.status());
             json.writeStringField("detail", error.detail());
+            json.writeStringField("code", error.code());
+            ErrorCause cause = error.cause();
+            if (cause != null && cause.queue() != null) {
+                json.writeStringField("queue", cause.queue());
+            }
+            if (cause != null && cause.tenant() != null) {
+                json.writeStringField("tenant", cause.tenant());
+            }
         });
         return bare.withBody("application/problem+json", body + "\n");
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
@@ -66,9 +67,11 @@ final class NodeHealth {
         int majority = voters.size() / 2 + 1;
         boolean several = unreachable.contains(",");
         String unreachableText = unreachable + (several ? " are" : " is") + " unreachable";
+        List<String> withoutData =
+                List.of(status.stats().getOrDefault("members_without_data", "").split(",", -1));
         List<String> emptied = voters.stream()
-                .filter(member -> isNotReadyBecause(member.id() + " at " + member.raftAddress() + " has no data"))
                 .map(MemberStatus::id)
+                .filter(withoutData::contains)
                 .sorted()
                 .toList();
         if (status.leaderId() == null && voters.isEmpty()) {
@@ -123,7 +126,7 @@ final class NodeHealth {
 
     /** A node with an empty directory knows no members. It may be new, or may have lost its disk. */
     private void addNoCluster() {
-        if (isNotReadyBecause("to which this node belongs, has no leader")) {
+        if (status.notReadyCode() == ErrorCode.NO_LEADER) {
             add(
                     "no-leader",
                     true,
@@ -143,10 +146,6 @@ final class NodeHealth {
     private static String recovery(String directory) {
         return "stop all nodes, run \"queue recover DIR\" on " + directory + ", start that node, and then start the "
                 + "others with empty directories. Writes that had not reached that directory are lost.";
-    }
-
-    private boolean isNotReadyBecause(String text) {
-        return status.notReady().stream().anyMatch(reason -> reason.contains(text));
     }
 
     private void checkDisk() {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.routes;
 import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.http.Problem;
@@ -118,8 +119,10 @@ record AdminRoutes(InternalNode node, InFlightRequests inFlight, AccessControl a
                     .append(status.sendsRefused())
                     .append('\n');
         }
-        return Response.text(status.ready() && !status.failed() ? 200 : 503, lines)
+        Response response = Response.text(status.ready() && !status.failed() ? 200 : 503, lines)
                 .with("Cache-Control", "no-store");
+        ErrorCode code = status.notReadyCode();
+        return code == null ? response : response.with("Raftqueue-Code", code.text());
     }
 
     private static void check(StringBuilder lines, String name, boolean passed, String reason) {

@@ -62,8 +62,8 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
         List<String> adminActions = CommandChecks.adminCommands(request);
         String peerPort = envelope.version() == ClientRequest.VERSION_1 ? null : Integer.toString(call.peerPort());
         var endWait = new CompletableFuture<Void>();
-        CompletableFuture<byte[]> response = service.respond(
-                envelope, call.header(ClientRequest.LEVEL_HEADER) != null, new CallPermissions(call), endWait);
+        CompletableFuture<byte[]> response =
+                service.respond(envelope, clientLevel(call), new CallPermissions(call), endWait);
         if (longPoll) {
             Runnable end = () -> endWait.complete(null);
             call.onDisconnect(true, end);
@@ -85,6 +85,15 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
             Response ok = Response.of(200, BYTES, bytes);
             return peerPort == null ? ok : ok.with(ClientRequest.PEER_PORT_HEADER, peerPort);
         });
+    }
+
+    private static int clientLevel(Call call) {
+        String level = call.header(ClientRequest.LEVEL_HEADER);
+        try {
+            return level == null ? 0 : Integer.parseInt(level);
+        } catch (NumberFormatException e) {
+            return 0; // a proxy has changed it, and every client can decode the oldest form
+        }
     }
 
     private static boolean isLookup(ClientRequest request) {

@@ -3,6 +3,8 @@ package io.raftqueue.internal.http.routes;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
@@ -30,6 +32,7 @@ import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
@@ -95,7 +98,9 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
     }
 
     static Problem.Rejection noSuchQueue(String queue) {
-        return Problem.NOT_FOUND.reject("there is no queue " + queue + ": the first send, or PUT, creates it");
+        return Problem.NOT_FOUND.reject(
+                ErrorCause.of(ErrorCode.NO_SUCH_QUEUE, queue),
+                ReleasedPhrase.NO_SUCH_QUEUE + " " + queue + ": the first send, or PUT, creates it");
     }
 
     /** Returns the content type of a request whose body is a payload. */

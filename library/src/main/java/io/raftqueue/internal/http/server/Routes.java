@@ -1,6 +1,9 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -129,7 +132,9 @@ public final class Routes {
     public Problem.Rejection noRoute(List<String> path) {
         Resource resource = findResource(path);
         if (resource == null) {
-            return Problem.NOT_FOUND.reject("nothing is served at this path; GET / lists the endpoints");
+            return Problem.NOT_FOUND.reject(
+                    ErrorCause.of(ErrorCode.NO_SUCH_ROUTE),
+                    ReleasedPhrase.NO_SUCH_ROUTE + " at this path; GET / lists the endpoints");
         }
         String allowed = String.join(", ", resource.listedMethods());
         return Problem.METHOD.reject("this path takes " + allowed, "Allow", allowed);

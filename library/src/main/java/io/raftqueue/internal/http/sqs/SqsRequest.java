@@ -6,7 +6,6 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
-import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
@@ -47,8 +46,7 @@ record SqsRequest(
         if (action.operation != null) {
             authorize(action.operation, queue, null);
         } else if (!call.principal().admits(queue, ClientRole.values())) {
-            throw accessControl.audited(
-                    call.principal().forbidden(ClientRole.BROWSE, "queue " + Uri.abbreviate(queue)), call);
+            throw accessControl.audited(call.principal().forbidden(ClientRole.BROWSE, queue), call);
         }
         return queue;
     }

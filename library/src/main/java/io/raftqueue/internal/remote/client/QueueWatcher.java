@@ -179,8 +179,9 @@ final class QueueWatcher {
     private void notify(String queue, @Nullable Throwable failure) {
         if (failure == null) {
             stats.notifyListeners(queue);
-        } else if (failure instanceof NotAllowedException) {
-            onRejection.accept(queue, () -> new NotAllowedException(String.valueOf(failure.getMessage())));
+        } else if (failure instanceof NotAllowedException denied) {
+            onRejection.accept(
+                    queue, () -> new NotAllowedException(denied.errorCause(), String.valueOf(failure.getMessage())));
         } else {
             var unused = timer.schedule(() -> stats.notifyListeners(queue), RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         }

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.CallFuture;
@@ -202,6 +204,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     private OverloadedException recoveryException() {
         return new OverloadedException(
+                ErrorCause.of(ErrorCode.HEAP_FULL),
                 "not applied: the JVM of " + name + " " + supervisor.incident() + "; retry is safe");
     }
 

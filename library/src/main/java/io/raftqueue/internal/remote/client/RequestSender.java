@@ -2,6 +2,8 @@ package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
@@ -398,9 +400,11 @@ final class RequestSender {
     }
 
     static NoLeaderException needsUpgrade(Command command, String state) {
-        return new NoLeaderException("not applied: not every member of the cluster is known to run a release that "
-                + CommandCodec.capability(command) + "; upgrade them, or retry when they are up (" + state
-                + ")");
+        return new NoLeaderException(
+                ErrorCause.of(ErrorCode.UPGRADE_REQUIRED),
+                "not applied: not every member of the cluster is known to run a release that "
+                        + CommandCodec.capability(command) + "; upgrade them, or retry when they are up (" + state
+                        + ")");
     }
 
     /**

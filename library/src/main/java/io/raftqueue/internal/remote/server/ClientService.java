@@ -89,7 +89,7 @@ public final class ClientService implements ClientEndpoint {
     @Override
     public CompletableFuture<byte[]> respond(
             ClientRequest.Envelope envelope,
-            boolean knowsLevel9,
+            int clientLevel,
             ClientPermissions permissions,
             CompletableFuture<Void> endWait) {
         CompletableFuture<ProtocolResponse> response;
@@ -103,7 +103,7 @@ public final class ClientService implements ClientEndpoint {
         }
         return response.handle((built, failure) -> {
             ProtocolResponse result = failure == null ? built : failed(envelope.request(), failure);
-            return (knowsLevel9 ? result : result.withoutTopicRefusals()).encode(envelope.version());
+            return result.forClient(clientLevel).encode(envelope.version());
         });
     }
 

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.remote.server;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.access.ClientRole;
@@ -45,14 +47,17 @@ record PutBackVerifier(QueueBackend backend, ClusterMember member) {
         for (int i = 0; i < command.bodies(); i++) {
             if (command.body(i).size() > SizeLimit.MAX_PAYLOAD_BYTES) {
                 throw new MessageTooLargeException(
+                        ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()),
                         "not applied: a message of " + command.body(i).size() + " bytes was not taken from queue "
                                 + command.queue() + ", because none can have more than " + SizeLimit.MAX_PAYLOAD_BYTES);
             }
         }
         long id = findForged(command, permissions);
         if (id > 0 && !wasDeleted(putBack)) {
-            throw new NotAllowedException("not applied: no client took message " + id + " from queue " + command.queue()
-                    + " with this content; return messages unchanged, because adding one needs role send");
+            throw new NotAllowedException(
+                    ErrorCause.of(ErrorCode.NOT_ALLOWED, command.queue()),
+                    "not applied: no client took message " + id + " from queue " + command.queue()
+                            + " with this content; return messages unchanged, because adding one needs role send");
         }
     }
 

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.ClientCommand;
@@ -12,7 +14,7 @@ import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.text.TenantText;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
@@ -266,13 +268,18 @@ public final class HeapCapacity implements AutoCloseable {
                 rejectedTenants.put(
                         new Tenant(queue, tenant),
                         new RejectedSend(addedBytes + inFlight.used(), nanoTime.getAsLong()));
-                return new OverloadedException("not stored: "
-                        + (tenant.isEmpty() ? "the messages without a tenant have" : "tenant " + tenant + " has")
-                        + " " + TenantText.HEAP_SHARE_USED + " in this node's heap: queue " + queue + " takes "
-                        + size(usedBy(queue)) + " of " + size(limits.heap())
-                        + (largest.equals(queue) ? "" : ", and queue " + largest + " " + size(usedBy(largest)))
-                        + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
-                        + " tenant, set tenantMaxMessages, or give all nodes more heap");
+                return new OverloadedException(
+                        ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, queue, tenant.isEmpty() ? null : tenant),
+                        "not stored: "
+                                + (tenant.isEmpty()
+                                        ? "the messages without a tenant have"
+                                        : "tenant " + tenant + " has")
+                                + " " + ReleasedPhrase.TENANT_HEAP_FULL + " in this node's heap: queue " + queue
+                                + " takes "
+                                + size(usedBy(queue)) + " of " + size(limits.heap())
+                                + (largest.equals(queue) ? "" : ", and queue " + largest + " " + size(usedBy(largest)))
+                                + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
+                                + " tenant, set tenantMaxMessages, or give all nodes more heap");
             }
         }
         return null;
@@ -300,14 +307,17 @@ public final class HeapCapacity implements AutoCloseable {
             }
             return leases
                     ? leaseRejection(
-                            cause(queue) + ". Its retries are still delivered, and takes still work. " + REMEDY)
+                            queue, cause(queue) + ". Its retries are still delivered, and takes still work. " + REMEDY)
                     : new OverloadedException(
+                            ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
                             "not stored: " + cause(queue) + ". Plain sends, takes and leases still work. " + REMEDY);
         } else if (heapShort && !drains && isHeapStillShort()) {
-            return new OverloadedException("not stored: the heap of this JVM is nearly full after garbage collection;"
-                    + " tracked messages and idempotency keys take " + size(state.used())
-                    + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
-                    + " the application's own memory, or give it more heap");
+            return new OverloadedException(
+                    ErrorCause.of(ErrorCode.HEAP_FULL),
+                    "not stored: the heap of this JVM is nearly full after garbage collection;"
+                            + " tracked messages and idempotency keys take " + size(state.used())
+                            + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
+                            + " the application's own memory, or give it more heap");
         }
         return null;
     }
@@ -339,10 +349,10 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Also logs the reason, because workers just keep waiting and see no exception. */
-    private OverloadedException leaseRejection(String reason) {
+    private OverloadedException leaseRejection(String queue, String reason) {
         String text = "nothing was leased: " + reason;
         warnings.add(text, nanoTime.getAsLong());
-        return new OverloadedException(text);
+        return new OverloadedException(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue), text);
     }
 
     @Override

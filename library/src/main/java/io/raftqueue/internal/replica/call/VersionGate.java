@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -112,6 +114,7 @@ public final class VersionGate {
         String prefix = "not applied: not every member of the cluster is known to run a release that ";
         String advice = "; upgrade the others, or retry when they are up";
         return new NoLeaderException(
+                ErrorCause.of(ErrorCode.UPGRADE_REQUIRED),
                 call.namesLeases
                         ? prefix + "has leases" + advice + ": " + nodeState
                         : prefix + call.capability + advice + " (" + nodeState + ")");

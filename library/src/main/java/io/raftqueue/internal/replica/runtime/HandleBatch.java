@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica.runtime;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.OutcomeUnknownException;
@@ -31,17 +33,21 @@ final class HandleBatch {
             }
             String violation = MetadataLimits.violation(command);
             if (violation != null) {
-                return new MessageTooLargeException("not applied: " + violation);
+                return new MessageTooLargeException(
+                        ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()), "not applied: " + violation);
             }
             long all = 0;
             for (int i = 0; i < command.bodies() && MetadataLimits.hasPayloads(command); i++) {
                 int size = command.body(i).size();
                 all += size;
                 if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
-                    return new MessageTooLargeException("not applied: message " + (i + 1) + " for queue "
-                            + command.queue() + " has " + size + " bytes; the limits are " + options.maxMessageBytes()
-                            + " for one (maxMessageBytes) and " + options.maxBatchBytes()
-                            + " for those of one command (maxBatchBytes)");
+                    return new MessageTooLargeException(
+                            ErrorCause.of(ErrorCode.TOO_LARGE, command.queue()),
+                            "not applied: message " + (i + 1) + " for queue "
+                                    + command.queue() + " has " + size + " bytes; the limits are "
+                                    + options.maxMessageBytes()
+                                    + " for one (maxMessageBytes) and " + options.maxBatchBytes()
+                                    + " for those of one command (maxBatchBytes)");
                 }
             }
         }

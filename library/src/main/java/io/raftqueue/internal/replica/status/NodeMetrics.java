@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.status;
 
 import io.raftqueue.Engine;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.Role;
@@ -8,6 +9,7 @@ import io.raftqueue.Transport;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DiskStats;
+import io.raftqueue.internal.membership.JoinProblem;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.replica.status.StateHashes.StateHash;
 import io.raftqueue.internal.replica.status.StatusSource.Storage;
@@ -29,7 +31,8 @@ final class NodeMetrics {
     }
 
     /** For {@code GET /stats}, whose clients know these keys. */
-    Map<String, String> stats(ReplicaView f, Role role, @Nullable Member leader, StateHash hashed) {
+    Map<String, String> stats(
+            ReplicaView f, Role role, @Nullable Member leader, StateHash hashed, @Nullable ErrorCode notReady) {
         Storage storage = source.storage();
         Map<String, String> stats = new TreeMap<>();
         stats.put("applied_index", Long.toString(f.log().appliedIndex()));
@@ -69,6 +72,13 @@ final class NodeMetrics {
         stats.put("leader_raft_address", leader == null ? "" : leader.raftAddress());
         stats.put("leader_http_address", leader == null ? "" : leader.httpAddress());
         stats.put("queue_depth", Long.toString(source.queueDepth()));
+        if (notReady != null) {
+            stats.put("not_ready", notReady.text());
+        }
+        JoinProblem problem = f.cluster().joinProblem();
+        if (problem != null && !problem.membersWithoutData().isEmpty()) {
+            stats.put("members_without_data", String.join(",", problem.membersWithoutData()));
+        }
         stats.put("sends_refused", f.disks().sendRejectionReason(source.self().name()));
         stats.put("disks_nearly_full", String.join(", ", f.disks().nearlyFull()));
         return stats;

@@ -1,9 +1,11 @@
 package io.raftqueue.internal.replica.status;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.replica.status.Readiness.NotReady;
 import io.raftqueue.internal.text.ClusterId;
 import java.nio.file.FileSystemException;
 import java.util.List;
@@ -76,12 +78,11 @@ public final class PublishedStatus {
         return message == null || cause instanceof FileSystemException ? cause.toString() : message;
     }
 
-    private List<String> notReady(ReplicaView f, @Nullable Throwable cause, long now) {
+    private @Nullable NotReady notReady(ReplicaView f, @Nullable Throwable cause, long now) {
         if (cause != null) {
-            return List.of("failed: " + reason(cause));
+            return new NotReady(ErrorCode.NODE_FAILED, "failed: " + reason(cause));
         }
-        String problem = lifecycle.isClosing() ? "closed" : readiness.notReadyReason(f, now);
-        return problem == null ? List.of() : List.of(problem);
+        return lifecycle.isClosing() ? new NotReady(ErrorCode.CLOSING, "closed") : readiness.notReadyReason(f, now);
     }
 
     /** Whether the known leader may be outdated: the Raft thread is stalled, or this node leads and commits nothing. */
@@ -104,7 +105,7 @@ public final class PublishedStatus {
     /** Describes this node for timeout messages: its status, and why it is not in its cluster, if so. */
     public String describeNode() {
         ReplicaView f = view;
-        String membershipProblem = f.cluster().removed()
+        Object membershipProblem = f.cluster().removed()
                 ? "removed from its cluster: try another node"
                 : f.cluster().joinProblem();
         return status() + (membershipProblem == null ? "" : "; " + membershipProblem);
@@ -121,6 +122,7 @@ public final class PublishedStatus {
                 : outdated && f.leadership().role() == Role.LEADER
                         ? Role.CANDIDATE
                         : f.leadership().role();
+        NotReady notReady = notReady(f, cause, now);
         return new NodeStatus(
                 source.self().name(),
                 f.cluster().id() == null ? null : ClusterId.shortId(f.cluster().id()),
@@ -133,8 +135,8 @@ public final class PublishedStatus {
                 f.log().appliedIndex(),
                 f.log().lastIndex(),
                 f.cluster().members(),
-                notReady(f, cause, now),
-                metrics.stats(f, role, leader, hashes.latest()),
+                notReady == null ? List.of() : List.of(notReady.text()),
+                metrics.stats(f, role, leader, hashes.latest(), notReady == null ? null : notReady.code()),
                 metrics.gauges(f, ageMillis(now), leaderChanges.get(), now),
                 Map.of(
                         "commit",

@@ -1,8 +1,10 @@
 package io.raftqueue.internal.replica.status;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
+import io.raftqueue.internal.membership.JoinProblem;
 import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.text.TimeText;
 import java.util.UUID;
@@ -29,6 +31,13 @@ final class Readiness {
     private long probedAt;
     private volatile boolean probeSucceeded;
     private volatile long probeSucceededAt;
+
+    /** Why a node is not ready, for programs and for people. */
+    record NotReady(ErrorCode code, String text) {
+        NotReady(JoinProblem problem) {
+            this(problem.code(), problem.text());
+        }
+    }
 
     Readiness(StatusSource source) {
         this.source = source;
@@ -63,52 +72,68 @@ final class Readiness {
 
     /** Returns why the node is not ready, or null if it is. */
     @Nullable
-    String notReadyReason(ReplicaView f, long now) {
+    NotReady notReadyReason(ReplicaView f, long now) {
         long fsyncMillis = source.fsyncLatency().runningMillis(now);
         if (fsyncMillis > TIMEOUT_MILLIS) {
-            return "the disk is not responding: an fsync has taken " + TimeText.rounded(fsyncMillis) + " so far";
+            return new NotReady(
+                    ErrorCode.STALLED,
+                    "the disk is not responding: an fsync has taken " + TimeText.rounded(fsyncMillis) + " so far");
         }
         long stallMillis = source.ongoingStallMillis(now);
         if (stallMillis > 0) {
-            return "stalled for " + TimeText.rounded(stallMillis)
-                    + ": the disk is not responding, or the machine is overloaded";
+            return new NotReady(
+                    ErrorCode.STALLED,
+                    "stalled for " + TimeText.rounded(stallMillis)
+                            + ": the disk is not responding, or the machine is overloaded");
         }
-        String reason = nonVoterReason(f);
+        NotReady reason = nonVoterReason(f);
         if (reason != null) {
             return reason;
         }
         if (f.leadership().leader() == null) {
-            return "no leader in term " + f.leadership().term() + silentVoters(f)
-                    + (f.cluster().joinProblem() == null
-                            ? ""
-                            : "; " + f.cluster().joinProblem());
+            return new NotReady(
+                    ErrorCode.NO_LEADER,
+                    "no leader in term " + f.leadership().term() + silentVoters(f)
+                            + (f.cluster().joinProblem() == null
+                                    ? ""
+                                    : "; " + f.cluster().joinProblem()));
         }
         if (source.isMoving()) {
-            return "the cluster has not recorded the new address of this node yet, "
-                    + source.self().raftAddress() + ": the leader must reach it there";
+            return new NotReady(
+                    ErrorCode.CATCHING_UP,
+                    "the cluster has not recorded the new address of this node yet, "
+                            + source.self().raftAddress() + ": the leader must reach it there");
         }
         if (f.leadership().role() == Role.LEADER) {
             return leaderNotReadyReason(f);
         }
         if (f.leadership().leaderSilentMillis() > TIMEOUT_MILLIS) {
-            return "no contact with the leader for "
-                    + TimeText.rounded(f.leadership().leaderSilentMillis());
+            return new NotReady(
+                    ErrorCode.NO_LEADER,
+                    "no contact with the leader for "
+                            + TimeText.rounded(f.leadership().leaderSilentMillis()));
         }
         if (f.disks().full()) {
-            return "the disk is full: free some space on it, the log cannot append after entry "
-                    + f.log().appliedIndex();
+            return new NotReady(
+                    ErrorCode.STORAGE_FULL,
+                    "the disk is full: free some space on it, the log cannot append after entry "
+                            + f.log().appliedIndex());
         }
         if (probeSucceededRecently(now)) {
             return null;
         }
         if (f.cluster().joinProblem() != null) {
-            return f.cluster().joinProblem();
+            return new NotReady(f.cluster().joinProblem());
         }
         return f.log().appliedIndex() < f.log().knownCommitIndex()
-                ? "catching up: applied " + f.log().appliedIndex() + " of "
-                        + f.log().knownCommitIndex()
-                : "the leader sends heartbeats, but does not respond to this node's requests: it is "
-                        + "unreachable at its address";
+                ? new NotReady(
+                        ErrorCode.CATCHING_UP,
+                        "catching up: applied " + f.log().appliedIndex() + " of "
+                                + f.log().knownCommitIndex())
+                : new NotReady(
+                        ErrorCode.NO_LEADER,
+                        "the leader sends heartbeats, but does not respond to this node's requests: it is "
+                                + "unreachable at its address");
     }
 
     /**
@@ -136,46 +161,57 @@ final class Readiness {
                         + source.self().raftAddress();
     }
 
-    private static @Nullable String leaderNotReadyReason(ReplicaView f) {
+    private static @Nullable NotReady leaderNotReadyReason(ReplicaView f) {
         if (!f.leadership().serving()) {
-            return "leader, but no majority has confirmed it yet";
+            return new NotReady(ErrorCode.NO_LEADER, "leader, but no majority has confirmed it yet");
         }
         if (f.cluster().awaitsOlderCluster()) {
-            return "leader of a new cluster, which stores nothing in its first second: this node may belong to "
-                    + "an older one";
+            return new NotReady(
+                    ErrorCode.NO_LEADER,
+                    "leader of a new cluster, which stores nothing in its first second: this node may belong to "
+                            + "an older one");
         }
         return f.leadership().stuckMillis() > TIMEOUT_MILLIS
-                ? "leader, but nothing was committed for "
-                        + TimeText.rounded(f.leadership().stuckMillis())
-                        + ": the disks of too many members are not responding"
+                ? new NotReady(
+                        ErrorCode.NO_LEADER,
+                        "leader, but nothing was committed for "
+                                + TimeText.rounded(f.leadership().stuckMillis())
+                                + ": the disks of too many members are not responding")
                 : null;
     }
 
     /** Returns why this node is not a voter of a cluster, or null if it is. */
-    private @Nullable String nonVoterReason(ReplicaView f) {
+    private @Nullable NotReady nonVoterReason(ReplicaView f) {
         UUID self = source.self().incarnation();
         if (f.cluster().configuration() == null) {
             return f.cluster().joinProblem() != null
-                    ? f.cluster().joinProblem()
-                    : "in no cluster yet: waiting to be added";
+                    ? new NotReady(f.cluster().joinProblem())
+                    : new NotReady(ErrorCode.NO_CLUSTER, "in no cluster yet: waiting to be added");
         }
         String cluster = ClusterId.shortId(f.cluster().configuration().clusterId());
         if (f.cluster().removed()) {
-            return "removed from cluster " + cluster;
+            return new NotReady(ErrorCode.REMOVED, "removed from cluster " + cluster);
         }
         if (f.cluster().leaving()) {
-            return "being removed from cluster " + cluster + ", which is not known to be committed: do not stop it yet";
+            return new NotReady(
+                    ErrorCode.REMOVED,
+                    "being removed from cluster " + cluster
+                            + ", which is not known to be committed: do not stop it yet");
         }
         if (f.cluster().configuration().isVoter(self)) {
             return null;
         }
         boolean noLeaderContact =
                 f.leadership().leader() == null || f.leadership().leaderSilentMillis() > TIMEOUT_MILLIS;
-        return "catching up: " + (f.cluster().configuration().member(self) == null ? "not a member yet" : "a learner")
-                + ", applied "
-                + f.log().appliedIndex()
-                + (f.cluster().joinProblem() != null
-                        ? "; " + f.cluster().joinProblem()
-                        : noLeaderContact ? "; no leader is replicating to it: join it again if this persists" : "");
+        return new NotReady(
+                ErrorCode.CATCHING_UP,
+                "catching up: " + (f.cluster().configuration().member(self) == null ? "not a member yet" : "a learner")
+                        + ", applied "
+                        + f.log().appliedIndex()
+                        + (f.cluster().joinProblem() != null
+                                ? "; " + f.cluster().joinProblem()
+                                : noLeaderContact
+                                        ? "; no leader is replicating to it: join it again if this persists"
+                                        : ""));
     }
 }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica.status;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.membership.JoinProblem;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,7 @@ public record ReplicaView(Leadership leadership, Log log, Cluster cluster, Disks
             @Nullable Configuration configuration,
             long configurationIndex,
             List<MemberStatus> members,
-            @Nullable String joinProblem,
+            @Nullable JoinProblem joinProblem,
             boolean awaitsOlderCluster,
             boolean leaving,
             boolean removed) {}

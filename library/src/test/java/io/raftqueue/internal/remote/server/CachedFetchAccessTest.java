@@ -75,7 +75,7 @@ class CachedFetchAccessTest {
     private ProtocolResponse respond(ClientRequest request, ClientRole granted) {
         return ProtocolResponse.decode(service.respond(
                         new ClientRequest.Envelope(ClientRequest.VERSION, null, request),
-                        true,
+                        CommandCodec.LEVEL,
                         (role, queue) -> role == granted,
                         new CompletableFuture<>())
                 .join());

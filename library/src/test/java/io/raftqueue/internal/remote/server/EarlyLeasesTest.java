@@ -105,7 +105,7 @@ class EarlyLeasesTest {
     private CompletableFuture<byte[]> request(ClientRequest request) {
         return service.respond(
                 new ClientRequest.Envelope(ClientRequest.VERSION, null, request),
-                true,
+                CommandCodec.LEVEL,
                 (role, queue) -> true,
                 new CompletableFuture<>());
     }

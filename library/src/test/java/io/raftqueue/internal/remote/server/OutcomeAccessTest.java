@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.OutcomeLookup;
@@ -43,7 +44,7 @@ class OutcomeAccessTest {
     private ProtocolResponse respond(ClientRequest request, ClientRole granted) {
         return ProtocolResponse.decode(service.respond(
                         ClientRequest.decode(request.encode(ClientRequest.VERSION, null)),
-                        true,
+                        CommandCodec.LEVEL,
                         (role, queue) -> role == granted && queue.equals("orders"),
                         new CompletableFuture<>())
                 .join());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Setting;
@@ -47,7 +48,8 @@ class OutcomeRequestsTest {
                 Collections.nCopies(StoredOutcome.MAX_PER_REQUEST, new OutcomeLookup("orders", 1));
         var envelope = new ClientRequest.Envelope(
                 ClientRequest.VERSION, null, new ClientRequest.GetOutcomes(lookups, waitMillis));
-        return service.respond(envelope, true, (role, queue) -> true, endWait).thenApply(ProtocolResponse::decode);
+        return service.respond(envelope, CommandCodec.LEVEL, (role, queue) -> true, endWait)
+                .thenApply(ProtocolResponse::decode);
     }
 
     @Test

@@ -2,7 +2,9 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.Handler;
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
@@ -27,7 +29,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.server.client.ClientCredentials;
@@ -112,9 +113,7 @@ final class LibraryQueueClient implements QueueClient {
             try {
                 return sendAll(handle, batch);
             } catch (QueueFullException e) {
-                if (e.tenant() != null
-                        || e.subscriber() != null
-                        || handle.node().queueStats(queue) == null) {
+                if (e.errorCause().code() != ErrorCode.QUEUE_FULL || e.subscriber() != null) {
                     throw e; // it is a tenant or a subscriber that is full, or there are too many queues
                 }
                 throw new QueueFullException(
@@ -146,8 +145,11 @@ final class LibraryQueueClient implements QueueClient {
                 throw new IllegalStateException("a probe was stored as " + sendAll(handle, batch));
             } catch (KeyReusedException e) {
                 return true;
-            } catch (ExpiresBeforeDeliveryException e) {
-                return false;
+            } catch (InvalidRequestException e) {
+                if (e.errorCause().code() != ErrorCode.EXPIRES_BEFORE_DELIVERY) {
+                    throw e;
+                }
+                return false; // the state machine checks the times after the keys
             }
         });
     }

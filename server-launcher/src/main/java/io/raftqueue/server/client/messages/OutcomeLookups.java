@@ -1,5 +1,6 @@
 package io.raftqueue.server.client.messages;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
@@ -108,9 +109,7 @@ record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
                         + (asJson ? "" : "&payload=exact"))
                 .extendTimeout(Duration.ofMillis(waitMillis));
         NodeClient.Response response = request.execute();
-        if (response.status() == 404
-                && response.problem() != null
-                && !response.detail().startsWith("there is no queue")) {
+        if (response.status() == 404 && response.problem() != null && response.code() != ErrorCode.NO_SUCH_QUEUE) {
             throw CommandFailure.runtime(
                     via.server() + " keeps no outcomes: they require release 0.5.0 or later on all nodes");
         } else if (!response.isSuccess()) {

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -90,8 +91,7 @@ final class Scan {
     /** @param release the first that has the route */
     static NodeClient.Response successful(ClusterClient.Request request, String release) throws InterruptedException {
         NodeClient.Response response = request.execute();
-        if (response.status() == 405
-                || (response.status() == 404 && response.body().contains("nothing is served"))) {
+        if (response.status() == 405 || response.code() == ErrorCode.NO_SUCH_ROUTE) {
             throw CommandFailure.runtime(
                     "the node does not support this command: it requires release " + release + " or later");
         }

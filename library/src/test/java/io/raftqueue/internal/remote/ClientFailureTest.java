@@ -1,0 +1,79 @@
+package io.raftqueue.internal.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("deterministic")
+class ClientFailureTest {
+    private static final ErrorCause CAUSE = ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "q", "t");
+
+    private static ErrorCause causeOf(String bytes) {
+        var in = new WireReader("failure", bytes.getBytes(StandardCharsets.US_ASCII));
+        ClientFailure failure = ClientFailure.read(in);
+        in.end();
+        return ((RaftQueueException) failure.exception()).errorCause();
+    }
+
+    private static String bytes(ClientFailure failure) {
+        var out = new WireWriter(64);
+        failure.write(out);
+        return new String(out.toByteArray(), StandardCharsets.US_ASCII);
+    }
+
+    private static ProtocolResponse response(Result result, Map<Integer, ClientFailure> failures) {
+        return new ProtocolResponse(
+                CommandCodec.LEVEL, 0, null, 0, "", Map.of(), List.of(result), failures, List.of(), null);
+    }
+
+    @Test
+    void goldenBytes() {
+        String golden = "\102\002no\020tenant-heap-full\001q\001t";
+        assertThat(bytes(ClientFailure.of(new OverloadedException(CAUSE, "no"))))
+                .isEqualTo(golden);
+        assertThat(causeOf(golden)).isEqualTo(CAUSE);
+    }
+
+    @Test
+    void aCodeOfANewerServerReadsAsThatOfItsKind() {
+        assertThat(causeOf("\102\002no\003new\001q\000")).isEqualTo(ErrorCause.of(ErrorCode.OVERLOADED, "q"));
+    }
+
+    @Test
+    void thePhraseCountsOnlyWithoutACode() {
+        var failure = ClientFailure.of(
+                new OverloadedException("tenant a has used up the share of one tenant in this node's heap"));
+        assertThat(causeOf(bytes(failure)).code()).isEqualTo(ErrorCode.OVERLOADED);
+        assertThat(causeOf(bytes(failure.withoutCause())).code()).isEqualTo(ErrorCode.TENANT_HEAP_FULL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 9})
+    void aReleasedClientGetsNoCause(int level) {
+        var failed = response(new Result.Done(), Map.of(0, ClientFailure.of(new OverloadedException(CAUSE, "no"))));
+        assertThat(bytes(failed.forClient(level).failures().get(0))).isEqualTo("\002\002no");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, ., ", "0, acme, ", "9, ., ", "9, acme, acme", "10, ., ."})
+    void aClientGetsOnlyTheTenantsThatItCanInterpret(int level, String tenant, String seen) {
+        var full = response(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, tenant), Map.of());
+        assertThat(full.forClient(level).results())
+                .containsExactly(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, seen));
+    }
+}
