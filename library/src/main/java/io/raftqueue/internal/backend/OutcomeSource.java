@@ -1,6 +1,7 @@
 package io.raftqueue.internal.backend;
 
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.StoredOutcome;
 import java.util.concurrent.CompletableFuture;
@@ -12,8 +13,18 @@ public interface OutcomeSource {
      * An outcome with its content.
      *
      * @param body the result or the error text, if the outcome has one
+     * @param epoch counts the clusters that a client has used, which reuse each other's message ids; 0 on a member
      */
-    record Report(StoredOutcome outcome, @Nullable MessageBody body) {}
+    record Report(StoredOutcome outcome, @Nullable MessageBody body, int epoch) {
+        public Report(StoredOutcome outcome, @Nullable MessageBody body) {
+            this(outcome, body, 0);
+        }
+
+        /** The report for a message whose cluster has been replaced. */
+        public static Report unknown(long id) {
+            return new Report(new StoredOutcome(id, OutcomeKind.UNKNOWN), null);
+        }
+    }
 
     /** Reads an outcome linearizably. */
     CompletableFuture<Report> findOutcome(OutcomeLookup lookup, long deadlineNanos);
@@ -21,6 +32,8 @@ public interface OutcomeSource {
     /**
      * Waits for a message that {@link #findOutcome} has reported as pending. In rare races the report is still pending. The
      * caller ends the wait by cancelling the future, and must do so at its deadline and when it closes.
+     *
+     * @param epoch the epoch of the pending report. In any other epoch, the outcome is unknown
      */
-    CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup);
+    CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup, int epoch);
 }

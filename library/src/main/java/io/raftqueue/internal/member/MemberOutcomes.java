@@ -23,7 +23,7 @@ record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSourc
     }
 
     @Override
-    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup) {
+    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup, int epoch) {
         CompletableFuture<List<StoredOutcome>> ended = replica.awaitOutcomes(List.of(lookup));
         CompletableFuture<Report> report = ended.thenCompose(found -> withBody(lookup, found.get(0)));
         Calls.whenDone(report, (done, failure) -> ended.cancel(false));

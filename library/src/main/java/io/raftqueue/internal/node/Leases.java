@@ -13,6 +13,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -378,15 +379,21 @@ final class Leases<T> implements WorkSource<T> {
 
     /**
      * Runs an action that parses receipts. A member that has just started may not know the receipt secret yet, so it
-     * catches up first rather than reject valid receipts.
+     * catches up first rather than reject valid receipts. So does a client, whose secret may be that of a replaced cluster.
      */
-    private <V> CompletableFuture<V> withReceiptSecret(Supplier<CompletableFuture<V>> action) {
-        return node.backend.secret() != 0
+    private <V> CompletableFuture<V> withReceiptSecret(
+            Collection<String> receipts, Supplier<CompletableFuture<V>> action) {
+        return knowsSecretOf(receipts)
                 ? action.get()
                 : node.backend
                         .readBarrier(queue.name(), queue.deadline())
                         .thenComposeAsync(upToDate -> checkRole(), node.threads)
                         .thenComposeAsync(allowed -> action.get(), node.threads);
+    }
+
+    private boolean knowsSecretOf(Collection<String> receipts) {
+        boolean mayBeOutdated = node.backend instanceof ClientBackend && !receipts.isEmpty();
+        return mayBeOutdated ? node.receipts.parse(receipts.iterator().next()) != null : node.backend.secret() != 0;
     }
 
     /**
@@ -405,7 +412,7 @@ final class Leases<T> implements WorkSource<T> {
         node.workers.onSettling(receipts, settlement);
         // Only a worker defers messages: the time of an application's release has no meaning.
         Settlement applied = settlement.kind() == Settlement.Kind.RELEASE ? Settlement.release() : settlement;
-        return withReceiptSecret(() -> settleReceipts(receipts, applied));
+        return withReceiptSecret(receipts, () -> settleReceipts(receipts, applied));
     }
 
     private CompletableFuture<List<String>> settleReceipts(Collection<String> receipts, Settlement settlement) {
@@ -433,7 +440,7 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     CompletableFuture<List<Long>> ack(String receipt, @Nullable MessageBody result, Consumer<Sends> sends) {
-        return withReceiptSecret(() -> {
+        return withReceiptSecret(List.of(receipt), () -> {
             Receipts.ParsedReceipt parsed = node.receipts.read(receipt);
             return Calls.completeOn(ack(parsed.queueUid(), parsed.delivery(), result, sends), node.threads);
         });

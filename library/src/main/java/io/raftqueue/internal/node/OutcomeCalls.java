@@ -76,21 +76,21 @@ final class OutcomeCalls {
             } else {
                 var byId = new OutcomeLookup(lookup.queue(), report.outcome().id());
                 schedule(call, () -> timeOut(call, byId, report), remaining);
-                watch(call, byId);
+                watch(call, byId, report.epoch());
             }
         });
         return call;
     }
 
-    private void watch(CompletableFuture<Report> call, OutcomeLookup lookup) {
-        CompletableFuture<Report> ended = Calls.start(() -> node.outcomeSource().awaitOutcome(lookup));
+    private void watch(CompletableFuture<Report> call, OutcomeLookup lookup, int epoch) {
+        CompletableFuture<Report> ended = Calls.start(() -> node.outcomeSource().awaitOutcome(lookup, epoch));
         Calls.whenDone(call, (report, failure) -> ended.cancel(false));
         Calls.whenDone(ended, (report, failure) -> {
             Throwable cause = failure == null ? null : Causes.unwrap(failure);
             if (cause == null && !report.outcome().kind().isPending()) {
                 call.complete(report);
             } else if (cause == null || cause instanceof NoLeaderException || cause instanceof OverloadedException) {
-                schedule(call, () -> watch(call, lookup), TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
+                schedule(call, () -> watch(call, lookup, epoch), TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
             } else {
                 call.completeExceptionally(cause);
             }
@@ -101,7 +101,13 @@ final class OutcomeCalls {
     private void timeOut(CompletableFuture<Report> call, OutcomeLookup lookup, Report first) {
         Calls.whenDone(
                 Calls.start(() -> node.outcomeSource().findOutcome(lookup, node.deadline(LAST_READ_TIMEOUT))),
-                (last, failure) -> call.complete(failure == null ? last : first));
+                (last, failure) -> {
+                    if (failure != null) {
+                        call.complete(first);
+                    } else {
+                        call.complete(last.epoch() == first.epoch() ? last : Report.unknown(lookup.id()));
+                    }
+                });
     }
 
     private void schedule(CompletableFuture<Report> call, Runnable step, long nanos) {

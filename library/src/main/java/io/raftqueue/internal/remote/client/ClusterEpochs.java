@@ -5,6 +5,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Binds fetched messages to the cluster that they came from. A new cluster reuses queue uids, message ids and log
@@ -37,14 +38,27 @@ final class ClusterEpochs {
     }
 
     static Command untag(Command command, int epoch) {
+        return withUid(command, uid -> untag(uid, epoch));
+    }
+
+    /** Tags a settlement by receipt, which has no tag, so that no retry takes it to another cluster than that of the receipt. */
+    static Command bind(Command command, int epoch) {
+        return command instanceof DeliveryCommand.SettleCommand settle && settle.queueUid() >>> SHIFT == 0
+                ? withUid(command, uid -> uid | ((long) epoch << SHIFT))
+                : command;
+    }
+
+    private static Command withUid(Command command, LongUnaryOperator change) {
         if (command instanceof DeliveryCommand.Ack ack) {
-            return new DeliveryCommand.Ack(ack.queue(), untag(ack.queueUid(), epoch), ack.deliveries());
+            return new DeliveryCommand.Ack(ack.queue(), change.applyAsLong(ack.queueUid()), ack.deliveries());
+        } else if (command instanceof DeliveryCommand.AckLeased ack) {
+            return new DeliveryCommand.AckLeased(ack.queue(), change.applyAsLong(ack.queueUid()), ack.deliveries());
         } else if (command instanceof AckWithResults results) {
-            return results.withAck(ack -> untag(ack, epoch));
+            return results.withAck(ack -> withUid(ack, change));
         } else if (command instanceof DeliveryCommand.Nack nack) {
             return new DeliveryCommand.Nack(
                     nack.queue(),
-                    untag(nack.queueUid(), epoch),
+                    change.applyAsLong(nack.queueUid()),
                     nack.deliveries(),
                     nack.nackType(),
                     nack.delayMillis(),
@@ -52,18 +66,18 @@ final class ClusterEpochs {
         } else if (command instanceof DeliveryCommand.Extend extend) {
             return new DeliveryCommand.Extend(
                     extend.queue(),
-                    untag(extend.queueUid(), epoch),
+                    change.applyAsLong(extend.queueUid()),
                     extend.deliveries(),
                     extend.leaseMillis(),
                     extend.exact());
         } else if (command instanceof DeliveryCommand.SettleAnyDelivery any) {
             return new DeliveryCommand.SettleAnyDelivery(
-                    any.queue(), untag(any.queueUid(), epoch), any.deliveries(), any.leaseMillis());
+                    any.queue(), change.applyAsLong(any.queueUid()), any.deliveries(), any.leaseMillis());
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return new SendingCommand.AckAndSend(
-                    ack.queue(), untag(ack.queueUid(), epoch), ack.delivery(), ack.sends());
+                    ack.queue(), change.applyAsLong(ack.queueUid()), ack.delivery(), ack.sends());
         } else if (command instanceof Command.PutBack putBack) {
-            return new Command.PutBack(putBack.queue(), untag(putBack.queueUid(), epoch), putBack.messages());
+            return new Command.PutBack(putBack.queue(), change.applyAsLong(putBack.queueUid()), putBack.messages());
         }
         return command;
     }

@@ -3,7 +3,6 @@ package io.raftqueue.internal.remote.client;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.backend.OutcomeSource.Report;
 import io.raftqueue.internal.command.MessageCodec;
-import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoredOutcome;
@@ -29,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * callers wait, and the servers keep no state between requests. Thread-safe.
  */
 final class OutcomePolls {
+    /** The epoch of a call that may go to whichever cluster the client uses. */
+    static final int ANY_EPOCH = 0;
+
     /** The number of requests in flight, beside one for each {@link StoredOutcome#MAX_PER_REQUEST} calls. */
     private static final int SPARE_POLLS = 4;
 
@@ -38,7 +40,7 @@ final class OutcomePolls {
     /** Added to that delay, so that a poll on a new connection has time to respond before it is aborted again. */
     private static final int MERGE_DELAY_ROUND_TRIPS = 4;
 
-    private record Call(OutcomeLookup lookup, CompletableFuture<Report> caller) {}
+    private record Call(OutcomeLookup lookup, int epoch, CompletableFuture<Report> caller) {}
 
     private record Poll(Exchange exchange, List<Call> calls) {
         long wanted() {
@@ -72,10 +74,14 @@ final class OutcomePolls {
         return polls.isEmpty();
     }
 
-    /** Adds a call. Whoever else completes its future withdraws it. */
-    void add(OutcomeLookup lookup, CompletableFuture<Report> caller) {
+    /**
+     * Adds a call. Whoever else completes its future withdraws it.
+     *
+     * @param epoch the epoch in which the message was found. A new cluster reuses ids, so a wait must not continue there
+     */
+    void add(OutcomeLookup lookup, int epoch, CompletableFuture<Report> caller) {
         synchronized (this) {
-            pending.add(new Call(lookup, caller));
+            pending.add(new Call(lookup, epoch, caller));
         }
         startPolls();
     }
@@ -108,7 +114,9 @@ final class OutcomePolls {
             return null;
         }
         List<Call> calls = new ArrayList<>();
-        while (!pending.isEmpty() && calls.size() < StoredOutcome.MAX_PER_REQUEST) {
+        while (!pending.isEmpty()
+                && calls.size() < StoredOutcome.MAX_PER_REQUEST
+                && (calls.isEmpty() || pending.element().epoch == calls.get(0).epoch)) {
             Call next = pending.remove();
             if (!next.caller.isDone()) {
                 calls.add(next);
@@ -117,8 +125,9 @@ final class OutcomePolls {
         if (calls.isEmpty()) {
             return null;
         }
-        // A new cluster reuses ids, so a wait must not continue there.
-        var poll = new Poll(new Exchange(waitMillis > 0 ? servers.binding.epoch() : null, servers.clock), calls);
+        int epoch = calls.get(0).epoch;
+        var poll = new Poll(
+                new Exchange(epoch == ANY_EPOCH ? null : new ClusterBinding.Epoch(epoch, null), servers.clock), calls);
         polls.add(poll);
         return poll;
     }
@@ -137,10 +146,9 @@ final class OutcomePolls {
     private void onEnded(Poll poll, @Nullable ServerReply reply, @Nullable Throwable failure) {
         try {
             if (reply != null) {
-                complete(poll.calls, reply.response());
+                complete(poll.calls, reply.response(), reply.epoch());
             } else if (failure instanceof ClusterBinding.ClusterChangedException) {
-                poll.calls.forEach(call -> call.caller.complete(
-                        new Report(new StoredOutcome(call.lookup.id(), OutcomeKind.UNKNOWN), null)));
+                poll.calls.forEach(call -> call.caller.complete(Report.unknown(call.lookup.id())));
             } else if (!poll.exchange.isAborted()) {
                 poll.calls.forEach(call -> call.caller.completeExceptionally(Objects.requireNonNull(failure)));
             }
@@ -153,7 +161,7 @@ final class OutcomePolls {
         }
     }
 
-    private void complete(List<Call> calls, ProtocolResponse response) {
+    private void complete(List<Call> calls, ProtocolResponse response, int epoch) {
         List<StoredOutcome> outcomes =
                 !response.results().isEmpty() && response.results().get(0) instanceof Result.LookedUp found
                         ? found.outcomes()
@@ -169,7 +177,9 @@ final class OutcomePolls {
             } else if (outcome != null && (waitMillis == 0 || !outcome.kind().isPending())) {
                 byte[] body = bodies.get(List.of(outcome.bodyQueue(), outcome.body()));
                 if (body != null || !outcome.hasBody()) { // otherwise the response had no room for it
-                    calls.get(i).caller.complete(new Report(outcome, body == null ? null : MessageCodec.decode(body)));
+                    calls.get(i)
+                            .caller
+                            .complete(new Report(outcome, body == null ? null : MessageCodec.decode(body), epoch));
                 }
             }
         }

@@ -293,7 +293,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
             return CompletableFuture.failedFuture(RequestSender.needsUpgrade(command, describeState()));
         }
         var call = new CommandCall(
-                command,
+                ClusterEpochs.bind(command, servers.binding.epoch().number()),
                 CommandChecks.estimateBytes(command, queues::stats, headerSizes),
                 late,
                 deadlineNanos,
@@ -515,15 +515,15 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         }
         OpenCall<Report> call = OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime());
         if (calls.admit(call) && call.begin()) {
-            requests.outcomeLookups().add(lookup, call.caller);
+            requests.outcomeLookups().add(lookup, OutcomePolls.ANY_EPOCH, call.caller);
         }
         return call.caller;
     }
 
     @Override
-    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup) {
+    public CompletableFuture<Report> awaitOutcome(OutcomeLookup lookup, int epoch) {
         var caller = new CompletableFuture<Report>();
-        requests.outcomeWaits().add(lookup, caller);
+        requests.outcomeWaits().add(lookup, epoch, caller);
         return caller;
     }
 
