@@ -28,7 +28,7 @@ public final class ConnectionPool implements AutoCloseable {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /** Any response shows that the server is alive. This route needs no token. */
-    private static final HttpRequest PROBE = new HttpRequest("GET", "/livez", List.of(), new byte[0]);
+    private static final HttpRequest LIVENESS_PROBE = new HttpRequest("GET", "/livez", List.of(), new byte[0]);
 
     private record Idle(ServerConnection connection, long since) {}
 
@@ -97,8 +97,21 @@ public final class ConnectionPool implements AutoCloseable {
         return send(request, newTimeout(progressTimeoutMillis, serverWaitMillis));
     }
 
+    /**
+     * Like {@link #send(HttpRequest, int, long)}, with a probe that proves more than a live process.
+     *
+     * @param probe builds a small request that changes nothing. A silent upload continues while the server responds to it
+     */
+    public ClientResponse send(
+            HttpRequest request, int progressTimeoutMillis, long serverWaitMillis, Supplier<HttpRequest> probe)
+            throws IOException {
+        return send(
+                request, new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER, probe));
+    }
+
     RequestTimeout newTimeout(long progressTimeoutMillis, long serverWaitMillis) {
-        return new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER);
+        return new RequestTimeout(
+                watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER, () -> LIVENESS_PROBE);
     }
 
     /**
@@ -132,7 +145,8 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Like {@link #send(HttpRequest, int, long)}, with one timeout for the whole exchange, including the response body. */
     public ClientResponse sendWithin(HttpRequest request, long totalTimeoutMillis) throws IOException {
-        return send(request, new RequestTimeout(watchdog, Integer.MAX_VALUE, 0, totalTimeoutMillis));
+        return send(
+                request, new RequestTimeout(watchdog, Integer.MAX_VALUE, 0, totalTimeoutMillis, () -> LIVENESS_PROBE));
     }
 
     private ClientResponse send(HttpRequest request, RequestTimeout timeout) throws IOException {
@@ -254,7 +268,7 @@ public final class ConnectionPool implements AutoCloseable {
         try {
             ServerConnection connection = connect(silent.address(), silent.proxy(), probeTimeout);
             try {
-                connection.exchange(PROBE, probeTimeout);
+                connection.exchange(timeout.probe.get(), probeTimeout);
             } finally {
                 discard(connection);
             }

@@ -4,6 +4,7 @@ import static io.raftqueue.internal.httpclient.Watchdog.NEVER;
 import static io.raftqueue.internal.httpclient.Watchdog.plus;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.function.Supplier;
 
 /**
  * Decides when one request has timed out. The requesting thread reports progress, and the pool's {@link Watchdog} checks
@@ -11,7 +12,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
  *
  * <p>The progress of an upload is largely invisible: socket buffers and proxies accept megabytes at once and drain them
  * at the speed of the link. A slow link and a frozen server then look the same. So while a large upload may still be
- * draining, silence triggers a liveness probe on another connection, and the request continues as long as the probes
+ * draining, silence triggers a probe on another connection, and the request continues as long as the probes
  * succeed, up to the time that the upload takes at the minimum rate.
  */
 final class RequestTimeout {
@@ -21,11 +22,20 @@ final class RequestTimeout {
     /** Smaller uploads just get the time to drain, which is no longer than a probe may take. */
     private static final long MIN_PROBED_BYTES = MIN_UPLOAD_BYTES;
 
+    /**
+     * Once the whole body is written, the first probe starts after this part of the progress timeout. A large request then
+     * leaves a stuck server almost as soon as a small one.
+     */
+    private static final int FIRST_PROBE_DIVISOR = 4;
+
     enum Verdict {
         WAIT,
         PROBE,
         EXPIRED
     }
+
+    /** Builds the request whose response shows that the server works. */
+    final Supplier<HttpRequest> probe;
 
     private final Watchdog watchdog;
     private final long serverWaitMillis;
@@ -48,7 +58,13 @@ final class RequestTimeout {
     @GuardedBy("this")
     private boolean probing;
 
-    RequestTimeout(Watchdog watchdog, long progressMillis, long serverWaitMillis, long totalMillis) {
+    RequestTimeout(
+            Watchdog watchdog,
+            long progressMillis,
+            long serverWaitMillis,
+            long totalMillis,
+            Supplier<HttpRequest> probe) {
+        this.probe = probe;
         this.watchdog = watchdog;
         this.startedAt = watchdog.now();
         this.progressMillis = progressMillis;
@@ -69,6 +85,9 @@ final class RequestTimeout {
     /** Restarts the timeout for the whole response head, after a body of this many bytes. */
     synchronized void awaitHead(long bytes) {
         restart(plus(progressMillis, serverWaitMillis), bytes);
+        if (bytes >= MIN_PROBED_BYTES && drainedAt > deadline) {
+            expireAt(plus(watchdog.now(), plus(progressMillis / FIRST_PROBE_DIVISOR, serverWaitMillis)));
+        }
     }
 
     @GuardedBy("this")

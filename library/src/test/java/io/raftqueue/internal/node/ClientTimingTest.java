@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 class ClientTimingTest {
     private final ManualClock clock = new ManualClock();
-    private final SingleNodeFixture healthy = new SingleNodeFixture();
+    private final SingleNodeFixture healthy = SingleNodeFixture.forLargeMessages();
     private final HttpAdapter http =
             HttpAdapter.builder(healthy.node).address("localhost:0").start();
     private final StubServer frozen = StubServer.withRule((connection, request) -> StubServer.NO_RESPONSE);
@@ -63,7 +63,7 @@ class ClientTimingTest {
 
     private RaftQueue<String> connect(Duration timeout, String... servers) {
         client = new ConnectedClient(
-                ServerAddresses.parse(List.of(servers)).all(), null, () -> null, timeout, 1_000, 4_000, clock);
+                ServerAddresses.parse(List.of(servers)).all(), null, () -> null, timeout, 100_000, 400_000, clock);
         return client.queue("orders", PayloadCodec.string());
     }
 
@@ -98,6 +98,32 @@ class ClientTimingTest {
         await().until(sent::isDone);
         assertThat(sent).isCompleted();
         assertThat(healthy.queue().poll()).isEqualTo("order");
+    }
+
+    /** A node whose disk hangs still answers {@code /livez}, and {@code /readyz} for three seconds. */
+    @Test
+    void largeSendLeavesANodeWhoseDiskHangs() {
+        frozen.rule = (connection, request) -> StubServer.forward(http.address(), request);
+        RaftQueue<String> queue = connect(ofSeconds(10), frozen.address(), http.address());
+        queue.send("opens the session");
+        var held = new AtomicInteger();
+        frozen.rule = (connection, request) -> {
+            if (new String(request, StandardCharsets.ISO_8859_1).startsWith("GET ")) {
+                return StubServer.forward(http.address(), request);
+            }
+            held.incrementAndGet();
+            return StubServer.NO_RESPONSE;
+        };
+        CompletableFuture<Long> sent = queue.sendAsync("l".repeat(40_000));
+        awaitWaitForResponse();
+        clock.advance(ofMillis(500));
+        await("the send and its probe").until(() -> held.get() >= 2);
+
+        clock.advance(ofMillis(1_990));
+        assertThat(sent).isNotDone();
+        clock.advance(ofMillis(10));
+
+        assertThat(sent).succeedsWithin(ofSeconds(20)).isEqualTo(2L);
     }
 
     @Test

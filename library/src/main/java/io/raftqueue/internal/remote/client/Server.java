@@ -55,6 +55,9 @@ final class Server implements AutoCloseable {
     private static final String LEVEL = Integer.toString(CommandCodec.LEVEL);
     private static final List<String> HEADERS = List.of("Content-Type", BYTES, ClientRequest.LEVEL_HEADER, LEVEL);
 
+    /** A linearizable read, because a node whose disk hangs still responds to health checks. */
+    private static final ClientRequest PROBE = new ClientRequest.GetStats(List.of());
+
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record HttpReply(
             int status,
@@ -203,7 +206,11 @@ final class Server implements AutoCloseable {
                 request.waitMillis() > 0,
                 http.body().length,
                 clock.nanoTime(),
-                () -> connections.send(http, timeoutMillis, request.waitMillis()));
+                () -> connections.send(
+                        http,
+                        timeoutMillis,
+                        request.waitMillis(),
+                        () -> toHttp(http.headers(), PROBE.encode(version, cluster))));
     }
 
     private interface ResponseSource {
