@@ -280,8 +280,14 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         if (stale || !extended) {
             ended = true;
         } else if (settlement.time() != null) {
-            leaseDeadline =
-                    Math.max(leaseDeadline, submittedAt + settlement.time().toNanos());
+            onExtended(submittedAt + settlement.time().toNanos());
+        }
+    }
+
+    /** Records an extension, which never shortens the lease. */
+    void onExtended(long deadline) {
+        if (deadline - leaseDeadline > 0) {
+            leaseDeadline = deadline;
         }
     }
 

@@ -363,7 +363,7 @@ final class Leases<T> implements WorkSource<T> {
                     for (int i = 0; i < leased.size(); i++) {
                         LeasedMessage<T> item = leased.get(i);
                         if (!stale.contains(i)) {
-                            item.leaseDeadline = Math.max(item.leaseDeadline, submittedAt + leaseNanos);
+                            item.onExtended(submittedAt + leaseNanos);
                         } else if (!item.ended) {
                             item.ended = true;
                             if (!item.settled) { // otherwise its handler has just settled it

@@ -16,6 +16,9 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.FixedToken;
+import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
@@ -27,14 +30,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a client whose only address is a proxy that generates responses, drops them, or chooses the node. */
 @Timeout(60)
+@ParameterizedClass
+@EnumSource(WritePath.class)
 class ClientBehindBalancerTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
@@ -48,20 +54,27 @@ class ClientBehindBalancerTest {
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
     private final StubServer balancer = StubServer.withRule(this::forward);
-    private final RaftQueueClient client =
-            RaftQueueClient.builder().to(balancer.address()).open();
-    private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
+    private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final AtomicInteger requests = new AtomicInteger();
+    private final WritePath path;
+    private final RaftQueueClient client;
+    private final RaftQueue<String> queue;
+
+    ClientBehindBalancerTest(WritePath path) {
+        this.path = path;
+        client = path.connect(clock, balancer.address());
+        queue = client.queue("orders", PayloadCodec.string());
+    }
 
     /** The rules of these tests are meant for the requests of their calls, not for the one that opens the session. */
     @BeforeEach
     void openSession() {
-        client.queue("other", PayloadCodec.string()).purge();
+        path.prepare(client);
     }
 
     @AfterEach
     void close() throws IOException {
-        client.close();
+        clock.close(client);
         balancer.close();
         http.close();
         fixture.close();
@@ -73,6 +86,11 @@ class ClientBehindBalancerTest {
 
     private List<String> stored() {
         return fixture.queue().browse(1_000).stream().map(Message::payload).toList();
+    }
+
+    private void timeOut(CompletableFuture<?> call, Duration timeout) {
+        clock.advance(timeout.plusMillis(20)); // deadlines are checked at this interval
+        await().until(call::isDone);
     }
 
     /** Envoy responds like this when its connection to the node closes before the response. */
@@ -116,7 +134,7 @@ class ClientBehindBalancerTest {
                 byte[] unused = forward(connection, request);
                 balancer.rule = this::forward;
                 if (firstCallerLeaves) {
-                    await().until(first.join()::isDone);
+                    timeOut(first.join(), Duration.ofSeconds(1));
                 }
                 return StubServer.forward(cutOffHttp.address(), request);
             };
@@ -238,8 +256,7 @@ class ClientBehindBalancerTest {
                 HttpAdapter otherHttp =
                         HttpAdapter.builder(other.node).address("localhost:0").start();
                 FaultProxy link = new FaultProxy(balancer.address()).delay(Duration.ofMillis(20));
-                RaftQueueClient distant =
-                        RaftQueueClient.builder().to(link.address()).open()) {
+                RaftQueueClient distant = path.connect(Clock.SYSTEM, link.address())) {
             balancer.rule = (connection, request) -> {
                 String text = new String(request, StandardCharsets.ISO_8859_1);
                 byte[] response = forward(connection, request);
@@ -291,10 +308,9 @@ class ClientBehindBalancerTest {
 
     @Test
     void rejectionOnADirectConnectionIsNotApplied() {
-        try (RaftQueueClient direct =
-                RaftQueueClient.builder().to(http.address()).open()) {
+        try (RaftQueueClient direct = path.connect(clock, http.address())) {
             RaftQueue<String> orders = direct.queue("orders", PayloadCodec.string());
-            orders.send("a");
+            path.prepare(direct);
             fixture.replica.leaderless(true);
 
             CompletableFuture<Long> refused =
@@ -322,7 +338,7 @@ class ClientBehindBalancerTest {
                 }
                 case 2 -> {
                     byte[] unused = forward(connection, request);
-                    await().until(second.join()::isDone);
+                    timeOut(second.join(), Duration.ofMillis(600));
                 }
                 case 3 -> third.complete(queue.sendAsync("c"));
                 default -> {
@@ -343,8 +359,7 @@ class ClientBehindBalancerTest {
     /** The cluster creates a session on its first request, and rejects a session that starts with the second. */
     @Test
     void secondRequestIsRetriedAfterFirstWasRejected() {
-        try (RaftQueueClient fresh =
-                RaftQueueClient.builder().to(balancer.address()).open()) {
+        try (RaftQueueClient fresh = path.connect(clock, balancer.address())) {
             RaftQueue<String> orders = fresh.queue("orders", PayloadCodec.string());
             balancer.rule = (connection, request) -> StubServer.proxyResponse(401);
             assertThatThrownBy(() -> orders.send("refused")).isInstanceOf(NotAllowedException.class);
@@ -413,12 +428,24 @@ class ClientBehindBalancerTest {
 
     @Test
     void listingQueuesFailsAtTheCallDeadline() {
-        balancer.rule = (connection, request) -> StubServer.NO_RESPONSE;
-        try (RaftQueueClient shortTimeout = RaftQueueClient.builder()
-                .to(balancer.address())
-                .timeout(SHORT_TIMEOUT)
-                .open()) {
-            assertThatThrownBy(shortTimeout::queues)
+        balancer.rule = (connection, request) -> {
+            requests.incrementAndGet();
+            return StubServer.NO_RESPONSE;
+        };
+        try (var impatient = new ConnectedClient(
+                ServerAddresses.parse(List.of(balancer.address())).all(),
+                null,
+                FixedToken.NONE,
+                SHORT_TIMEOUT,
+                1_000,
+                4_000,
+                clock)) {
+            var listed = SingleNodeFixture.runOnNewThread(impatient::queues);
+            await().until(() -> requests.get() > 0);
+            clock.advance(SHORT_TIMEOUT);
+
+            assertThatThrownBy(listed::get)
+                    .cause()
                     .isInstanceOf(NoLeaderException.class)
                     .hasMessageNotContaining("no response in time");
         }
@@ -457,7 +484,6 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    @Tag("gate")
     void waiterFailsOverFromUnresponsiveNode() {
         balancer.rule = (connection, request) -> {
             if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {
@@ -469,10 +495,11 @@ class ClientBehindBalancerTest {
         assertThat(queue.size()).isZero();
         CompletableFuture<String> message = queue.pollAsync(Duration.ofHours(1));
         await().until(() -> requests.get() > 0);
-        await().during(SHORT_TIMEOUT)
-                .until(() -> !message.isDone()); // the check at the start of the wait found nothing
+        assertThat(queue.size()).as("after the check at the start of the wait").isZero();
+        assertThat(message).isNotDone();
         fixture.queue().send("a");
 
+        clock.advance(Duration.ofSeconds(2));
         assertThat(message).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("a");
     }
 }

@@ -32,6 +32,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,14 +49,15 @@ class ClientLanesTest {
     private static final int LARGE_BYTES = 200_000;
     private static final String LARGE = "l".repeat(LARGE_BYTES);
 
+    /** The interval at which a client looks for calls that have timed out or were cancelled. */
+    private static final Duration TICK = Duration.ofMillis(20);
+
     private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
     private final StubServer balancer = StubServer.withRule(this::forward);
-    private final RaftQueueClient client = RaftQueueClient.builder()
-            .to(balancer.address())
-            .timeout(Duration.ofSeconds(30))
-            .open();
+    private final BackoffSkippingClock clock = new BackoffSkippingClock();
+    private final RaftQueueClient client = WritePath.CALLER.connect(clock, balancer.address());
     private final RaftQueue<String> bulk = client.queue("bulk", PayloadCodec.string());
     private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
     private final CompletableFuture<Void> largeArrived = new CompletableFuture<>();
@@ -63,7 +66,7 @@ class ClientLanesTest {
     @AfterEach
     void close() throws IOException {
         largeMayPass.complete(null);
-        client.close();
+        clock.close(client);
         balancer.close();
         http.close();
         fixture.close();
@@ -87,6 +90,14 @@ class ClientLanesTest {
         return fixture.queue(queue, PayloadCodec.string()).browse(100_000).stream()
                 .map(message -> message.payload().equals(LARGE) ? "large" : message.payload())
                 .toList();
+    }
+
+    /** A worker may delay an ack to send it together with others. */
+    private void awaitAcks(int count) {
+        await().until(() -> {
+            clock.advance(Duration.ofMillis(1));
+            return fixture.node.queueStats("orders").acked() == count;
+        });
     }
 
     private static <V> V onAnotherThread(Callable<V> call) throws Exception {
@@ -128,13 +139,14 @@ class ClientLanesTest {
             largeArrived.join();
             returned.join();
             for (int i = 0; i < 20; i++) {
+                clock.advance(TICK);
                 onAnotherThread(
                         () -> client.queue("other", PayloadCodec.string()).send("independent"));
             }
             assertThat(fixture.node.queueStats("orders").acked()).isZero();
 
             largeMayPass.complete(null);
-            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
+            awaitAcks(1);
             assertThat(stored("bulk")).containsExactly("large");
         }
     }
@@ -153,7 +165,7 @@ class ClientLanesTest {
         var job = (LeasedMessage<String>) orders.lease();
         var ack = new DeliveryCommand.Ack("orders", job.fetched.queueUid(), List.of(job.deliveryId()));
         QueueBackend backend = ((ReplicatedNode) orders.node()).backend;
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = clock.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         CompletableFuture<Long> large = bulk.sendAsync(LARGE);
         largeArrived.join();
 
@@ -169,6 +181,7 @@ class ClientLanesTest {
         assertThatThrownBy(backend.submit(ack, deadline, late -> {})::join)
                 .hasCauseInstanceOf(OverloadedException.class);
         flood.forEach(call -> call.cancel(false));
+        clock.advance(TICK);
         var retry = await().until(
                         () -> backend.submit(ack, deadline, late -> {}), call -> !call.isCompletedExceptionally());
         for (int i = 0; i < 20; i++) {
@@ -202,11 +215,11 @@ class ClientLanesTest {
         };
 
         var large = bulk.withTimeout(Duration.ofSeconds(2)).sendAsync(LARGE.substring(LARGE_BYTES / 2));
-        var unused = backend.submit(release, System.nanoTime() + TimeUnit.DAYS.toNanos(1), late -> {});
+        var unused = backend.submit(release, clock.nanoTime() + TimeUnit.DAYS.toNanos(1), late -> {});
         bothQueued.complete(null);
         await().until(large::isCompletedExceptionally);
 
-        bulk.withTimeout(Duration.ofSeconds(20)).send("small");
+        bulk.withTimeout(Duration.ofHours(12)).send("small");
         assertThat(stored("bulk")).containsExactly("small");
     }
 
@@ -229,13 +242,20 @@ class ClientLanesTest {
             }
         })) {
             largeArrived.join();
-            long later = System.nanoTime() + 2 * lease.toNanos();
+            long later = clock.nanoTime() + 2 * lease.toNanos();
             try {
-                await().until(() -> deliveries.stream().allMatch(each -> each.leaseDeadline() - later > 0));
+                await().pollInterval(Duration.ofMillis(2)).until(() -> {
+                    // Time stops before a lease would expire, so a slow machine only delays the extensions.
+                    if (deliveries.stream()
+                            .allMatch(each -> each.leaseDeadline() - clock.nanoTime() > lease.toNanos() / 5)) {
+                        clock.advance(TICK);
+                    }
+                    return deliveries.stream().allMatch(each -> each.leaseDeadline() - later > 0);
+                });
             } finally {
                 largeMayPass.complete(null);
             }
-            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
+            awaitAcks(2);
         }
     }
 
@@ -264,9 +284,13 @@ class ClientLanesTest {
             }
             return forward(connection, request);
         };
-        assertThatThrownBy(() -> bulk.withTimeout(Duration.ofSeconds(3)).send(LARGE))
-                .isInstanceOf(OutcomeUnknownException.class);
-        bulk.withTimeout(Duration.ofSeconds(10)).send("later");
+        CompletableFuture<Long> large = bulk.withTimeout(Duration.ofSeconds(1)).sendAsync(LARGE);
+        delayed.join();
+        clock.advance(Duration.ofSeconds(1));
+        assertThatThrownBy(large::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        CompletableFuture<Long> later = bulk.sendAsync("later");
+        clock.advance(TICK);
+        later.join();
 
         byte[] unused = forward(0, delayed.join());
 
@@ -297,6 +321,7 @@ class ClientLanesTest {
     }
 
     @Test
+    @Tag("gate")
     void pipelinedSendsStayInOrderOverADistantLinkThatLosesResponses() {
         try (var proxy = new FaultProxy(http.address()).delay(Duration.ofMillis(20));
                 RaftQueueClient distant = RaftQueueClient.builder()
@@ -353,24 +378,30 @@ class ClientLanesTest {
     }
 
     @Test
-    @Tag("gate")
     void closeReturnsTheMessagesOfACancelledTakeAfterALongOutage() {
         fixture.queue().sendAll(Collections.nCopies(100, "x"));
         assertThat(orders.size()).isEqualTo(100);
-        var outageEnds = new CompletableFuture<Long>();
+        var outageEnds = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
             if (fixture.queue().size() == 0) {
-                outageEnds.complete(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(3_300));
-                await().until(() -> System.nanoTime() - outageEnds.join() > 0);
+                outageEnds.join();
             }
             return response;
         };
         CompletableFuture<TakenMessages<String>> taken = orders.pollAsync(100, Duration.ofSeconds(30));
-        outageEnds.join();
+        await().until(() -> fixture.queue().size() == 0);
 
         taken.cancel(false);
-        client.close();
+        Future<?> closed = SingleNodeFixture.runOnNewThread(Executors.callable(client::close));
+        clock.awaitPause();
+        clock.advance(Duration.ofMillis(3_300));
+        clock.awaitPause();
+        outageEnds.complete(null);
+        await().until(() -> {
+            clock.advance(Duration.ofMillis(1));
+            return closed.isDone();
+        });
 
         assertThat(fixture.queue().size()).isEqualTo(100);
     }
@@ -394,7 +425,7 @@ class ClientLanesTest {
             if (!new String(request, StandardCharsets.ISO_8859_1).contains("rate limited")) {
                 return forward(connection, request);
             }
-            arrivals.add(System.nanoTime());
+            arrivals.add(clock.nanoTime());
             return arrivals.size() > 1
                     ? forward(connection, request)
                     : "HTTP/1.1 429 No\r\nRetry-After: 1\r\nContent-Length: 0\r\n\r\n"
