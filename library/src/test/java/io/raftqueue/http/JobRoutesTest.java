@@ -13,7 +13,6 @@ import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ClientRequest;
-import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -338,16 +337,12 @@ class JobRoutesTest {
         queue.sendAll(List.of("a", "b"));
         lease();
         Duration wait = Duration.ofMillis(500);
-        var request = new WireWriter(64).putByte(ClientRequest.VERSION_1);
-        new ClientRequest.Await(List.of(new ClientRequest.Watch(name, false)), wait.toMillis())
-                .write(request, ClientRequest.VERSION_1);
+        byte[] request =
+                new ClientRequest.Await(List.of(new ClientRequest.Watch(name, false)), wait.toMillis()).encode(1, null);
 
         long start = System.nanoTime();
         RawHttp.RawResponse response = RawHttp.once(
-                http.address(),
-                "POST /client HTTP/1.1",
-                List.of("Content-Type: application/octet-stream"),
-                request.toByteArray());
+                http.address(), "POST /client HTTP/1.1", List.of("Content-Type: application/octet-stream"), request);
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);

@@ -2,7 +2,6 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.ClientCommand;
-import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
@@ -26,12 +25,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request to a server. It is encoded as the version byte, then (from version 2) a flag and the id of the
- * cluster that the client is bound to, then the output of {@link #write}.
+ * A client's request to a server. It is encoded as the version byte, then a flag and the id of the
+ * cluster that the client is bound to, then the output of {@link #write}. {@link Protocol} adapts it to earlier versions.
  */
 public sealed interface ClientRequest {
-    /** The protocol of release 0.2.0. */
-    int VERSION_1 = 1;
 
     /** The latest protocol version. A server supports every earlier version, and responds in that of the request. */
     int VERSION = 2;
@@ -63,6 +60,8 @@ public sealed interface ClientRequest {
      *     already has their results
      */
     record Apply(CommandBatch batch, int firstPosition, int after) implements ClientRequest {
+        static final int KIND = 1;
+
         public long session() {
             return batch.node().getLeastSignificantBits();
         }
@@ -73,30 +72,14 @@ public sealed interface ClientRequest {
         }
 
         @Override
-        public int minVersion() {
-            return firstPosition == 0 ? VERSION_1 : VERSION;
+        public void write(WireWriter out) {
+            out.putByte(KIND).putVarint(firstPosition).putVarint(after).putBytes(CommandCodec.encode(batch));
         }
 
-        @Override
-        public void write(WireWriter out, int version) {
-            out.putByte(1);
-            if (version > VERSION_1) {
-                out.putVarint(firstPosition).putVarint(after);
-            }
-            out.putBytes(CommandCodec.encode(version > VERSION_1 ? batch : withoutOptionalParts()));
-        }
-
-        private CommandBatch withoutOptionalParts() {
-            List<Command> commands =
-                    batch.commands().stream().map(Command::withoutOptionalParts).toList();
-            return new CommandBatch(
-                    CommandCodec.level(commands), batch.node(), batch.epoch(), batch.serial(), commands);
-        }
-
-        private static Apply read(WireReader in, int version) {
+        private static Apply read(WireReader in) {
             int max = ClientCommand.MAX_COMMANDS_PER_REQUEST;
-            int first = version == VERSION_1 ? 0 : (int) in.getVarint(0, max - 1, "first position");
-            int after = version == VERSION_1 ? 0 : (int) in.getVarint(0, first, "position to wait for");
+            int first = (int) in.getVarint(0, max - 1, "first position");
+            int after = (int) in.getVarint(0, first, "position to wait for");
             return new Apply(CommandCodec.decodeRest(in), first, after);
         }
     }
@@ -104,7 +87,7 @@ public sealed interface ClientRequest {
     /** Reads the stats of these queues, reflecting everything that was acknowledged before this request. */
     record GetStats(List<String> queues) implements ClientRequest {
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(2).putVarint(queues.size());
             queues.forEach(out::putString);
         }
@@ -113,46 +96,34 @@ public sealed interface ClientRequest {
     /** Like {@link GetStats}, for all queues that the client may browse. */
     record GetAllStats() implements ClientRequest {
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(3);
         }
     }
 
     /** Reads the redrives of a queue after a read barrier. They are the only result of the response. */
     record GetRedrives(String queue) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(13).putString(queue);
         }
     }
 
     /** Like {@link GetRedrives}, for the largest tenants of a queue. Needs format level 9. */
     record GetTenants(String queue, int limit) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(14).putString(queue).putVarint(limit);
         }
     }
 
     /** Like {@link GetRedrives}, for the subscriptions of a queue. Needs format level 9. */
     record GetSubscribers(String queue) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(15).putString(queue);
         }
     }
@@ -164,13 +135,9 @@ public sealed interface ClientRequest {
      * @param waitMillis unless it is 0, the server long-polls until one of the messages is not pending
      */
     record GetOutcomes(List<OutcomeLookup> lookups, long waitMillis) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(16).putVarint(lookups.size());
             lookups.forEach(lookup -> lookup.write(out));
             out.putVarint(waitMillis);
@@ -188,7 +155,7 @@ public sealed interface ClientRequest {
     /** Lists up to {@code limit} messages of a queue in the given states, starting at id {@code from}. */
     record Browse(String queue, Set<StoredState> states, long from, int limit) implements ClientRequest {
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             int bits = 0;
             for (StoredState state : states) {
                 bits |= 1 << state.number();
@@ -199,13 +166,9 @@ public sealed interface ClientRequest {
 
     /** Lists the selected messages of a queue. */
     record Select(String queue, Selection selection) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             if (selection instanceof Selection.Named named) {
                 out.putByte(9).putString(queue).putString(named.name());
             } else if (selection instanceof Selection.InDeliveryOrder page) {
@@ -234,23 +197,24 @@ public sealed interface ClientRequest {
     /** Reads the body or error text of a browsed message that was too large to be included in the listing. */
     record Read(String queue, long id, long bodyQueue, long body) implements ClientRequest {
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(5).putString(queue).putVarint(id).putVarint(bodyQueue).putVarint(body);
         }
     }
 
     /** A queue that a client waits for, and whether it wants to lease the messages rather than take them. */
-    record Watch(String queue, boolean leases) {}
+    record Watch(String queue, boolean leases) {
+        static Watch read(WireReader in) {
+            return new Watch(ClientRequest.queue(in), in.getFlag());
+        }
+    }
 
     /**
      * Long-polls until one of the queues has messages, or the time has elapsed. The response has the stats of that
-     * queue. Version 1 allows only one queue.
+     * queue.
      */
     record Await(List<Watch> queues, long millis) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return queues.size() == 1 ? VERSION_1 : VERSION;
-        }
+        static final int KIND = 6;
 
         @Override
         public long waitMillis() {
@@ -258,22 +222,17 @@ public sealed interface ClientRequest {
         }
 
         @Override
-        public void write(WireWriter out, int version) {
-            out.putByte(6);
-            if (version > VERSION_1) {
-                out.putVarint(queues.size());
-            }
+        public void write(WireWriter out) {
+            out.putByte(KIND).putVarint(queues.size());
             queues.forEach(watch -> out.putString(watch.queue()).putFlag(watch.leases()));
             out.putVarint(millis);
         }
 
-        private static Await read(WireReader in, int version) {
-            int count = version == VERSION_1 ? 1 : in.getCount(1, MAX_QUEUES, 3, "number of queues");
+        private static Await read(WireReader in) {
+            int count = in.getCount(1, MAX_QUEUES, 3, "number of queues");
             List<Watch> queues = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                // The stats of version 1 show what maxLeased holds back as blocked. A taker that was woken for it would
-                // see nothing, and ask again without pause.
-                queues.add(new Watch(queue(in), in.getFlag() || version == VERSION_1));
+                queues.add(Watch.read(in));
             }
             return new Await(queues, in.getNumber("time to wait"));
         }
@@ -286,13 +245,9 @@ public sealed interface ClientRequest {
      * @param role the role that the client needs for {@code queue}, so that only writers can add to the log
      */
     record Fence(long session, long request, ClientRole role, String queue) implements ClientRequest {
-        @Override
-        public int minVersion() {
-            return VERSION;
-        }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(7)
                     .putVarint(session)
                     .putVarint(request)
@@ -324,12 +279,7 @@ public sealed interface ClientRequest {
         public record Position(int index, ClientRole role, String queue) {}
 
         @Override
-        public int minVersion() {
-            return VERSION;
-        }
-
-        @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             out.putByte(12).putVarint(session).putVarint(request).putVarint(positions.size());
             positions.forEach(position -> out.putVarint(position.index())
                     .putString(position.role().word())
@@ -360,17 +310,12 @@ public sealed interface ClientRequest {
         }
 
         @Override
-        public int minVersion() {
-            return VERSION;
-        }
-
-        @Override
         public long waitMillis() {
             return millis;
         }
 
         @Override
-        public void write(WireWriter out, int version) {
+        public void write(WireWriter out) {
             if (Feature.LEASE_OPTIONS.isIn(lease.level())) {
                 out.putByte(11).putVarint(millis);
                 out.putBytes(CommandCodec.encode(
@@ -426,30 +371,19 @@ public sealed interface ClientRequest {
         return false;
     }
 
-    /** The oldest protocol version that can express this request. */
-    default int minVersion() {
-        return VERSION_1;
-    }
-
     /** How long a server may hold this request before it responds; 0 unless it is a long poll. */
     default long waitMillis() {
         return 0;
     }
 
     /** Writes the kind, then the fields in order: queues as strings, and states as a bit set. */
-    void write(WireWriter out, int version);
+    void write(WireWriter out);
 
-    /** Encodes this request for a {@linkplain Envelope#cluster cluster}, which version 1 cannot name. */
+    /** Encodes this request for a {@linkplain Envelope#cluster cluster}. */
     default byte[] encode(int version, @Nullable UUID cluster) {
         WireWriter out = new WireWriter(32);
         out.putByte(version);
-        if (version > VERSION_1) {
-            out.putFlag(cluster != null);
-            if (cluster != null) {
-                out.putUuid(cluster);
-            }
-        }
-        write(out, version);
+        Protocol.of(version).writeRequest(this, cluster, out);
         return out.toByteArray();
     }
 
@@ -457,18 +391,28 @@ public sealed interface ClientRequest {
     static Envelope decode(byte[] bytes) {
         WireReader in = new WireReader("request of a client", bytes);
         int version = in.getByte();
-        if (version < VERSION_1 || version > VERSION) {
+        if (!Protocol.isSupported(version)) {
             throw in.malformed("version " + version
                     + " is not supported by this release: use a client that is not newer than its servers");
         }
-        UUID cluster = version > VERSION_1 && in.getFlag() ? in.getUuid() : null;
-        ClientRequest request = switch (in.getByte()) {
-            case 1 -> Apply.read(in, version);
+        Protocol protocol = Protocol.of(version);
+        Envelope envelope = protocol.readRequest(in);
+        if (!protocol.canExpress(envelope.request())) {
+            throw in.malformed("its kind does not exist in version " + version);
+        }
+        in.end();
+        return envelope;
+    }
+
+    /** Reads what {@link #write} has written after the kind. */
+    static ClientRequest read(int kind, WireReader in) {
+        return switch (kind) {
+            case Apply.KIND -> Apply.read(in);
             case 2 -> new GetStats(queues(in));
             case 3 -> new GetAllStats();
             case 4 -> new Browse(queue(in), states(in.getByte()), in.getNumber("first id"), in.getSmallNumber("limit"));
             case 5 -> new Read(queue(in), in.getNumber("id"), in.getNumber("body queue"), in.getNumber("id of a body"));
-            case 6 -> Await.read(in, version);
+            case Await.KIND -> Await.read(in);
             case 7 -> Fence.read(in);
             case 8 -> AwaitLease.read(in);
             case 9 -> Select.readNamed(in);
@@ -481,11 +425,6 @@ public sealed interface ClientRequest {
             case 16 -> GetOutcomes.read(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
-        if (version < request.minVersion()) {
-            throw in.malformed("its kind does not exist in version " + version);
-        }
-        in.end();
-        return new Envelope(version, cluster, request);
     }
 
     private static String queue(WireReader in) {

@@ -57,7 +57,8 @@ public record ProtocolResponse(
     private static final Result NONE = new Result.Done();
 
     public byte[] encode(int version) {
-        return (version == ClientRequest.VERSION_1 ? withoutNewerRefusals() : this).write(version);
+        Protocol protocol = Protocol.of(version);
+        return protocol.translate(this).write(protocol);
     }
 
     /** Returns this response in terms that a client of this level knows: see {@link ClientRequest#LEVEL_HEADER}. */
@@ -114,36 +115,20 @@ public record ProtocolResponse(
         return new ProtocolResponse(level, secret, server, waitedMillis, status, queues, known, all, bodies, messages);
     }
 
-    /** Clients of version 1 cannot decode the one refusal of level 7 that their commands can get. */
-    private ProtocolResponse withoutNewerRefusals() {
-        List<@Nullable Result> known = new ArrayList<>(results);
-        Map<Integer, ClientFailure> all = new HashMap<>(failures);
-        for (int i = 0; i < known.size(); i++) {
-            if (known.get(i) instanceof Result.Refused refused && refused.reason() == Result.Refusal.TOO_LARGE) {
-                known.set(i, null);
-                all.put(
-                        i,
-                        new ClientFailure(
-                                ClientFailure.Kind.TOO_LARGE,
-                                "nothing was sent: a message is larger than its queue accepts (its setting"
-                                        + " maxMessageBytes); send a reference, or raise the limit"));
-            }
-        }
-        return all.size() == failures.size()
-                ? this
-                : new ProtocolResponse(
-                        level, secret, server, waitedMillis, statusLine, queues, known, all, bodies, messages);
+    ProtocolResponse withResults(List<@Nullable Result> known, Map<Integer, ClientFailure> all) {
+        return new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, queues, known, all, bodies, messages);
     }
 
-    private byte[] write(int version) {
+    private byte[] write(Protocol protocol) {
         long size = 256 + 64L * queues.size() + 8L * results.size();
         for (Body body : bodies) {
             size += 24 + body.bytes().length;
         }
         WireWriter out = new WireWriter((int) Math.min(size, Integer.MAX_VALUE / 2));
-        out.putByte(version).putByte(level).putVarint(secret);
-        server.write(out, version);
-        boolean extended = version > ClientRequest.VERSION_1;
+        out.putByte(protocol.version()).putByte(level).putVarint(secret);
+        protocol.writeServer(server, out);
+        boolean extended = protocol.hasExtendedResponses();
         if (extended) {
             out.putVarint(waitedMillis);
         }
@@ -188,13 +173,14 @@ public record ProtocolResponse(
     public static ProtocolResponse decode(byte[] bytes) {
         WireReader in = new WireReader("response to a client", bytes);
         int version = in.getByte();
-        if (version < ClientRequest.VERSION_1 || version > ClientRequest.VERSION) {
+        if (!Protocol.isSupported(version)) {
             throw in.malformed("version " + version + " is not supported by this release");
         }
         int level = in.getByte();
         long secret = in.getNumber("secret");
-        ServerInfo server = ServerInfo.read(in, version);
-        boolean extended = version > ClientRequest.VERSION_1;
+        Protocol protocol = Protocol.of(version);
+        ServerInfo server = protocol.readServer(in);
+        boolean extended = protocol.hasExtendedResponses();
         long waitedMillis = extended ? in.getNumber("time waited") : 0;
         String statusLine = in.getString(MAX_TEXT_LENGTH, "status");
         Map<String, @Nullable ReplicatedQueueStats> queues = new LinkedHashMap<>();

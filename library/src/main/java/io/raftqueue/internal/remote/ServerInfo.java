@@ -8,7 +8,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server says about itself in each response. Version 1 has only the leader's address.
+ * What a server says about itself in each response.
  *
  * @param cluster null if the node belongs to no cluster yet
  * @param leaderId empty if it is unknown
@@ -25,21 +25,19 @@ public record ServerInfo(@Nullable UUID cluster, String leaderId, String leaderA
         return cluster == null ? null : ClusterId.shortId(cluster);
     }
 
-    void write(WireWriter out, int version) {
-        out.putString(leaderAddress);
-        if (version > ClientRequest.VERSION_1) {
-            out.putString(leaderId).putFlag(isLeader).putFlag(cluster != null);
-            if (cluster != null) {
-                out.putUuid(cluster);
-            }
+    void write(WireWriter out) {
+        out.putString(leaderAddress).putString(leaderId).putFlag(isLeader).putFlag(cluster != null);
+        if (cluster != null) {
+            out.putUuid(cluster);
         }
     }
 
-    static ServerInfo read(WireReader in, int version) {
-        String address = in.getString(MAX_ADDRESS_LENGTH, "address of the leader");
-        if (version == ClientRequest.VERSION_1) {
-            return new ServerInfo(null, "", address, false);
-        }
+    static String readAddress(WireReader in) {
+        return in.getString(MAX_ADDRESS_LENGTH, "address of the leader");
+    }
+
+    static ServerInfo read(WireReader in) {
+        String address = readAddress(in);
         String id = in.getString(Name.MAX_LENGTH, "id of the leader");
         boolean isLeader = in.getFlag();
         return new ServerInfo(in.getFlag() ? in.getUuid() : null, id, address, isLeader);

@@ -153,7 +153,11 @@ class ClientProtocolTest {
     void leaseLosesItsConsumerNameInVersion1() {
         var lease = new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w");
         var out = new WireWriter(64);
-        new ClientRequest.Apply(new CommandBatch(7, new UUID(0, 7), 0, 3, List.of(lease)), 0, 0).write(out, 1);
+        Protocol.of(1)
+                .writeRequest(
+                        new ClientRequest.Apply(new CommandBatch(7, new UUID(0, 7), 0, 3, List.of(lease)), 0, 0),
+                        null,
+                        out);
 
         assertThat(out.toByteArray())
                 .isEqualTo(bytes("01 05 0000000000000000 0000000000000007 00 03 00 01 0a 0171 08 09 00 0a"));

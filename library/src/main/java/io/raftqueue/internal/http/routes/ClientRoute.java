@@ -9,6 +9,7 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.Protocol;
 import io.raftqueue.internal.spi.ClientEndpoint;
 import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
@@ -60,7 +61,7 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
         call.responseMemory().expect(COPIES * service.estimateBytes(request));
         List<String> adminActions = CommandChecks.adminCommands(request);
-        String peerPort = envelope.version() == ClientRequest.VERSION_1 ? null : Integer.toString(call.peerPort());
+        String peerPort = Protocol.of(envelope.version()).reportsPeerPort() ? Integer.toString(call.peerPort()) : null;
         var endWait = new CompletableFuture<Void>();
         CompletableFuture<byte[]> response =
                 service.respond(envelope, clientLevel(call), new CallPermissions(call), endWait);

@@ -4,6 +4,7 @@ import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.Protocol;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +138,7 @@ final class Lane {
                 || failing
                 || previous.calls.isEmpty()
                 || previous.exchange.server != servers.current()
-                || servers.isLegacy()
+                || !servers.protocol().canStartAt(session.positionOf(first))
                 || !session.isOpen(servers.binding.epoch().number())
                 || session.positionOf(first) >= ClientCommand.MAX_COMMANDS_PER_REQUEST) {
             return NEVER;
@@ -158,7 +159,6 @@ final class Lane {
                 && !Thread.currentThread().isInterrupted()
                 && waitingBytes <= Standby.MAX_BODY_BYTES
                 && session.isOpen(servers.binding.epoch().number())
-                && !servers.isLegacy()
                 && nanosUntilReady(order, false, now) == 0;
     }
 
@@ -210,23 +210,24 @@ final class Lane {
      * Starts the next request, when {@link #nanosUntilReady} is 0. Returns null if the first caller has just gone.
      *
      * <p>A new session is opened by a fence, because the cluster cannot tell a retry of request 1 from a new session
-     * once it has evicted the old one. Servers of version 1 have no fence.
+     * once it has evicted the old one.
      */
     @Nullable
     LaneRequest start(CallOrder order, long now) {
         ClusterBinding.Epoch epoch = servers.binding.epoch();
-        boolean legacy = servers.isLegacy();
+        Protocol protocol = servers.protocol();
+        boolean opens = protocol.opensSessionsWithFence() && !session.isOpen(epoch.number());
         LaneRequest previous = inFlight.peekLast();
         LaneRequest next;
         if (previous != null && previous.epoch != epoch.number()) {
             return null;
-        } else if (previous == null && (unfenced != null || !(legacy || session.isOpen(epoch.number())))) {
+        } else if (previous == null && (unfenced != null || opens)) {
             session.nextRequest(epoch.number());
             next = LaneRequest.fence(
                     servers.clock, epoch, session, (unfenced == null ? waiting.element() : unfenced).command);
         } else {
             CommandCall first = waiting.element();
-            boolean resumes = session.hasNumbered(first, epoch.number()) && !(legacy && first.position > 0);
+            boolean resumes = session.hasNumbered(first, epoch.number()) && protocol.canStartAt(first.position);
             if (previous == null && !resumes) {
                 session.nextRequest(epoch.number());
             }

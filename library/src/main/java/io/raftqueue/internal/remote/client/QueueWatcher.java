@@ -105,7 +105,7 @@ final class QueueWatcher {
         if (pending.isEmpty() || lifecycle.isStopped()) {
             return null;
         }
-        int maxQueues = servers.isLegacy() ? 1 : ClientRequest.MAX_QUEUES;
+        int maxQueues = servers.protocol().maxQueuesPerWait();
         if (polls.size() >= MAX_POLLS + watched.size() / maxQueues) {
             if (!mergeScheduled) {
                 mergeScheduled = true;

@@ -110,9 +110,6 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     private volatile boolean levelKnown;
 
-    /** Whether the last response came from a server that knows no command above level 6. */
-    private volatile boolean oldServer;
-
     private volatile long secret;
     private volatile String serverStatus = "";
     private volatile long healthCheckedAt;
@@ -264,7 +261,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         ProtocolResponse response = reply.response();
         level = Math.max(Feature.JAVA_CLIENTS.level(), response.level());
         levelKnown = true;
-        oldServer = !Feature.OPTIONAL_PARTS.isIn(level) && response.server().cluster() == null;
+
         if (response.secret() != 0) {
             secret = response.secret();
         }
@@ -286,9 +283,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
-        // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
-        int readable = oldServer ? Feature.JAVA_CLIENTS.level() : Math.max(Feature.LEASE_OPTIONS.level(), level);
-        if (levelKnown && command.withoutOptionalParts().level() > readable) {
+        if (levelKnown && !servers.lastProtocol().canCarry(command, level)) {
             refresh(command.queue()); // finds out whether it has been upgraded
             return CompletableFuture.failedFuture(RequestSender.needsUpgrade(command, describeState()));
         }
@@ -464,9 +459,9 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     @Override
     public CompletableFuture<Messages> select(String queue, Selection selection) {
-        return oldServer // which has neither names nor priorities
-                ? messages(queue, Set.of(), 0, 0)
-                : list(queue, new ClientRequest.Select(queue, selection));
+        var request = new ClientRequest.Select(queue, selection);
+        // A server without this request has neither names nor priorities.
+        return servers.lastProtocol().canExpress(request) ? list(queue, request) : messages(queue, Set.of(), 0, 0);
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.Protocol;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -35,9 +36,6 @@ import org.slf4j.LoggerFactory;
 /** One address of the cluster. It turns a request into one HTTP exchange, and classifies the outcome. Thread-safe. */
 final class Server implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
-
-    /** A server that supports only version 1 is tested again after this time, because it may have been upgraded. */
-    private static final long DOWNGRADE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** The duration of larger exchanges says little about the round-trip time. */
     private static final int MAX_SAMPLE_BYTES = 16 << 10;
@@ -66,6 +64,7 @@ final class Server implements AutoCloseable {
             @Nullable String retryAfter) {}
 
     final ConnectionPool connections;
+    final Negotiation negotiation;
     private final Supplier<@Nullable String> token;
     private final RoundTrips roundTrips;
     private final Clock clock;
@@ -76,7 +75,6 @@ final class Server implements AutoCloseable {
     /** The headers of all requests, once the first has validated the token. Null if the token can change. */
     private volatile @Nullable List<String> fixedHeaders;
 
-    private volatile long downgradedUntil;
     private volatile long retryAt;
 
     /** The format level in its latest response; 0 before the first. */
@@ -93,18 +91,8 @@ final class Server implements AutoCloseable {
         this.token = token;
         this.roundTrips = roundTrips;
         this.clock = clock;
-        this.downgradedUntil = clock.nanoTime();
+        this.negotiation = new Negotiation(clock);
         this.retryAt = clock.nanoTime();
-    }
-
-    /** Whether this server supports only protocol version 1. */
-    boolean isLegacy() {
-        return clock.nanoTime() - downgradedUntil < 0;
-    }
-
-    /** Whether it cannot decode commands above level 6. An upgraded server shows a higher level also in version 1. */
-    boolean lacksLevel7() {
-        return !Feature.OPTIONAL_PARTS.isIn(level) && isLegacy();
     }
 
     /** Whether its cluster is known to support {@link ClientRequest.Resolve}. */
@@ -130,24 +118,20 @@ final class Server implements AutoCloseable {
      */
     ProtocolResponse send(Exchange exchange, ClientRequest request, @Nullable UUID cluster, int timeoutMillis)
             throws AttemptFailure {
-        HttpReply reply = null;
         Standby written = exchange.written;
         exchange.written = null;
-        if (written != null || !isLegacy()) {
-            reply = written == null
-                    ? post(exchange, request, ClientRequest.VERSION, cluster, timeoutMillis)
-                    : receive(exchange, false, Standby.MAX_BODY_BYTES, exchange.startedAt, written::response);
-            // Release 0.2.0 has no other way to say which versions it supports.
-            if (reply.status == BAD_REQUEST && !problem(reply, "type", "").isEmpty()) {
-                downgradedUntil = clock.nanoTime() + DOWNGRADE_NANOS;
-                reply = null;
+        Protocol protocol = written == null ? negotiation.protocol() : Protocol.latest();
+        HttpReply reply = written == null
+                ? post(exchange, request, protocol, cluster, timeoutMillis)
+                : receive(exchange, false, Standby.MAX_BODY_BYTES, exchange.startedAt, written::response);
+        // A server has no other way to say which versions it supports.
+        while (reply.status == BAD_REQUEST && !problem(reply, "type", "").isEmpty()) {
+            Protocol older = negotiation.onRejected(protocol);
+            if (older == null) {
+                break;
             }
-        }
-        if (reply == null) {
-            if (request.minVersion() > ClientRequest.VERSION_1) {
-                throw new AttemptFailure(AttemptFailure.Kind.UNSUPPORTED, "it runs an older release", false);
-            }
-            reply = post(exchange, request, ClientRequest.VERSION_1, null, timeoutMillis);
+            protocol = older;
+            reply = post(exchange, request, protocol, cluster, timeoutMillis);
         }
         redirects = ErrorResponses.isRedirect(reply.status);
         if (reply.status != OK) {
@@ -156,6 +140,7 @@ final class Server implements AutoCloseable {
         try {
             ProtocolResponse response = ProtocolResponse.decode(reply.body);
             level = response.level();
+            negotiation.onResponse(protocol, level);
             return response;
         } catch (MalformedBytesException e) {
             throw new AttemptFailure(AttemptFailure.Kind.SERVER, String.valueOf(e.getMessage()), true);
@@ -166,7 +151,7 @@ final class Server implements AutoCloseable {
 
     /** Whether {@link #write} is possible. The caller's thread must not run the application's token supplier. */
     boolean acceptsWritesByCallers() {
-        return fixedHeaders != null && !isLegacy();
+        return fixedHeaders != null && negotiation.protocol().equals(Protocol.latest());
     }
 
     /** Writes a small request for the thread that reads this connection, which then calls {@link #send}. Never blocks. */
@@ -195,8 +180,12 @@ final class Server implements AutoCloseable {
     }
 
     private HttpReply post(
-            Exchange exchange, ClientRequest request, int version, @Nullable UUID cluster, int timeoutMillis)
+            Exchange exchange, ClientRequest request, Protocol protocol, @Nullable UUID cluster, int timeoutMillis)
             throws AttemptFailure {
+        if (!protocol.canExpress(request)) {
+            throw new AttemptFailure(AttemptFailure.Kind.UNSUPPORTED, "it runs an older release", false);
+        }
+        int version = protocol.version();
         HttpRequest http = toHttp(headers(), request.encode(version, cluster));
         if (!exchange.beginIo(Thread.currentThread())) {
             throw new AttemptFailure(AttemptFailure.Kind.ABORTED, "aborted", false);

@@ -7,13 +7,12 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
-import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.Protocol;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.time.Clock;
@@ -72,6 +71,8 @@ final class Servers implements AutoCloseable {
     /** The format level of the cluster in the last response; 0 before the first. */
     private volatile int level;
 
+    private volatile Protocol lastProtocol = Protocol.latest();
+
     @GuardedBy("this")
     private String searchedLeader = "";
 
@@ -117,6 +118,7 @@ final class Servers implements AutoCloseable {
             respondedAt = clock.nanoTime();
             info = reply.response().server();
             level = reply.response().level();
+            lastProtocol = servers.get(index).negotiation.supported();
             followLeader(index, reply.response().server());
             return reply;
         } catch (AttemptFailure e) {
@@ -150,8 +152,9 @@ final class Servers implements AutoCloseable {
     /** Begins the first attempt, which the thread that reads the connection continues. Never blocks. */
     void write(Standby connection, Exchange exchange, ClientRequest request) {
         ClusterBinding.Epoch epoch = binding.epoch();
-        if (exchange.epoch != null && exchange.epoch.number() == epoch.number()) {
-            servers.get(exchange.server).write(connection, request, epoch.cluster(), INITIAL_TIMEOUT_MILLIS);
+        Server server = servers.get(exchange.server);
+        if (exchange.epoch != null && exchange.epoch.number() == epoch.number() && server.acceptsWritesByCallers()) {
+            server.write(connection, request, epoch.cluster(), INITIAL_TIMEOUT_MILLIS);
         }
     }
 
@@ -353,9 +356,19 @@ final class Servers implements AutoCloseable {
         return current;
     }
 
-    /** Whether that server supports only protocol version 1. */
-    boolean isLegacy() {
-        return servers.get(current).isLegacy();
+    /** Returns how the protocol of that server is chosen. */
+    Negotiation negotiation() {
+        return servers.get(current).negotiation;
+    }
+
+    /** Returns the protocol for new requests. */
+    Protocol protocol() {
+        return negotiation().protocol();
+    }
+
+    /** Returns the latest protocol that the server of the last response supports. */
+    Protocol lastProtocol() {
+        return lastProtocol;
     }
 
     /**
@@ -363,13 +376,7 @@ final class Servers implements AutoCloseable {
      * the level before any command is sent.
      */
     boolean cannotDecode(Command command) {
-        if (servers.get(current).lacksLevel7()) {
-            return command.withoutOptionalParts().level() > Feature.JAVA_CLIENTS.level();
-        }
-        int known = level;
-        return known > 0
-                && known < CommandCodec.LEVEL
-                && command.withoutOptionalParts().level() > Math.max(Feature.LEASE_OPTIONS.level(), known);
+        return !protocol().canCarry(command, level);
     }
 
     /** Returns why the last request got no response, or an empty string if it got one. */

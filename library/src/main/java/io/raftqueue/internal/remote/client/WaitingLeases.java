@@ -109,7 +109,7 @@ final class WaitingLeases {
     @Nullable
     CompletableFuture<Result> start(
             DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
-        if (maxWaitNanos < 2 * MARGIN_NANOS || servers.isLegacy() || lifecycle.isStopped()) {
+        if (maxWaitNanos < 2 * MARGIN_NANOS || !servers.protocol().leasesOnArrival() || lifecycle.isStopped()) {
             return null;
         }
         Numbers numbers = acquire(lease.queue());

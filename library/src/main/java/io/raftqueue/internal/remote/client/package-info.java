@@ -10,6 +10,7 @@
  *       {@code OutcomePolls} looks up, or waits for, the outcomes of many messages at once.
  *   <li>Reads: {@code ReadBarrierBatcher}, {@code QueueStatsCache} and {@code BodyCache}.
  *   <li>Transport: {@code Servers} fails over between each {@code Server}, and follows the leader.
+ *       {@code Negotiation} chooses the protocol version for each server.
  *       {@code ClusterBinding} and {@code ClusterEpochs} keep clusters apart.
  * </ul>
  *
@@ -22,6 +23,7 @@
  *   <li>A command is applied once, no matter how often and through which servers it is sent, and "not applied" is true:
  *       {@code ClientFaultToleranceTest}, {@code ClientHistoryTest}.
  *   <li>Dependent calls stay in order, and independent ones do not wait for each other: {@code ClientLanesTest}.
+ *   <li>No call depends on cached state, or carries ids into a new cluster: {@code ClientOperationsTest}.
  *   <li>A client behaves like a member: {@code LeasesTest}, {@code WorkerTest}, {@code ClientWaitingTest}.
  * </ul>
  */

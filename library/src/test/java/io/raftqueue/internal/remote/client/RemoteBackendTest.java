@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Arrival listeners may fail, for example with an OutOfMemoryError. */
 @Timeout(60)
-class RemoteReplicaTest {
+class RemoteBackendTest {
     private final SingleNodeFixture lone = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(lone.node).address("localhost:0").start();
