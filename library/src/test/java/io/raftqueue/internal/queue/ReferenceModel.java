@@ -83,20 +83,7 @@ final class ReferenceModel {
         SERVED_TENANT_KEEPS_ITS_TURN,
         TENANT_MAX_LEASED_IGNORED,
         FULL_SUBSCRIBER_ALWAYS_SKIPPED,
-        DUPLICATE_PUBLISHED_AGAIN;
-
-        boolean needsTopics() {
-            return this == FULL_SUBSCRIBER_ALWAYS_SKIPPED || this == DUPLICATE_PUBLISHED_AGAIN;
-        }
-
-        boolean needsTenants() {
-            return compareTo(SERVED_TENANT_KEEPS_ITS_TURN) >= 0;
-        }
-
-        /** Whether only the commands of level 7 reveal it. */
-        boolean needsJobs() {
-            return compareTo(PRIORITY_IGNORED) >= 0;
-        }
+        DUPLICATE_PUBLISHED_AGAIN
     }
 
     static final class Message {

@@ -43,9 +43,11 @@ import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,6 +58,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -68,8 +71,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares the state with a reference model on random batches from three members, with duplicates, gaps and restarts. A
- * second state is restored from its own snapshot after every step and must never diverge. Use -Dseed=N to run a single
- * seed.
+ * second state applies the same entries, is restored from its own snapshot every few steps, and must never diverge. Use
+ * -Dseed=N to run a single seed, and -Dseeds=N to set their number.
  */
 @Tag("deterministic")
 class StateModelTest {
@@ -77,85 +80,71 @@ class StateModelTest {
     private static final int STEPS = 300;
     private static final long NEVER_SENT = 1L << 60;
     private static final UUID TIMER_NODE = new UUID(9, 9);
-    private static final int SEEDS = Integer.getInteger("seeds", 12);
+    private static final int SEEDS = Integer.getInteger("seeds", 24);
+    private static final long FIRST_SEED = Long.getLong("simulation.seed", 0);
+    private static final int STEPS_PER_FOCUS = 30;
 
-    /** Seeds from this one on also use priorities, names, delivery limits and dead-letter queues. */
-    private static final long FIRST_JOBS_SEED = 1_000;
+    /** Restoring costs more than the rest of a step, and what a snapshot must hold usually lasts for many steps. */
+    private static final int STEPS_PER_RESTORE = 5;
 
-    private static final int JOBS_SEEDS = Integer.getInteger("seeds.jobs", 6 + SEEDS / 4);
+    /** A kind of commands. {@link #JOBS} are priorities, names, delivery limits and dead-letter queues. */
+    private enum Feature {
+        BASICS,
+        JOBS,
+        REDRIVES,
+        TENANTS,
+        TOPICS,
+        OUTCOMES;
 
-    /** Seeds from this one on, and their negatives, also use tenants. */
-    private static final long FIRST_TENANTS_SEED = 1_000_000_000_000L;
+        /** Two of three seeds use all features. The others cover the paths that only simpler queues take. */
+        static List<Feature> of(long seed) {
+            return switch (Math.floorMod(seed, 9)) {
+                case 1, 7 -> List.of(BASICS);
+                case 5 -> List.of(BASICS, JOBS, REDRIVES);
+                default -> List.of(values());
+            };
+        }
+    }
 
-    private static final int TENANTS_SEEDS = Integer.getInteger("seeds.tenants", 1 + SEEDS / 8);
+    /** Returns the types of the commands that the scenarios have generated. */
+    private static Set<Class<?>> runAll(long first, int count, IntFunction<Rules> rules) {
+        Long only = Long.getLong("seed");
+        Set<Class<?>> tried = new HashSet<>();
+        (only == null ? LongStream.range(first, first + count) : LongStream.of(only)).forEach(seed -> {
+            Run run = new Run(seed, InjectedBug.NONE, rules);
+            try {
+                run.run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+            }
+            tried.addAll(run.tried);
+        });
+        return tried;
+    }
 
-    /** Seeds from this one on, and their negatives, also use topics. */
-    private static final long FIRST_TOPICS_SEED = 2 * FIRST_TENANTS_SEED;
-
-    private static final int TOPICS_SEEDS = Integer.getInteger("seeds.topics", 1 + SEEDS / 8);
-
-    /** Seeds from this one on, and their negatives, also use outcomes. One in four keeps the topics. */
-    private static final long FIRST_OUTCOMES_SEED = 3 * FIRST_TENANTS_SEED;
-
-    private static final int OUTCOMES_SEEDS = Integer.getInteger("seeds.outcomes", 1 + SEEDS / 6);
-
-    /** Negative seeds are like those with jobs, and also run redrives. */
-    private static long[] allSeeds(int withJobs, int withTenants, int withTopics, int withOutcomes) {
-        long offset = Long.getLong("simulation.seed", 0);
-        return Stream.of(
-                        LongStream.range(0, SEEDS),
-                        LongStream.range(0, withJobs)
-                                .map(number -> FIRST_JOBS_SEED + offset + number)
-                                .flatMap(seed -> seed % 2 == 0 ? LongStream.of(seed, -seed) : LongStream.of(seed)),
-                        LongStream.range(0, withTenants)
-                                .map(number -> (FIRST_TENANTS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)),
-                        LongStream.range(0, withTopics)
-                                .map(number -> (FIRST_TOPICS_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)),
-                        LongStream.range(0, withOutcomes)
-                                .map(number -> (FIRST_OUTCOMES_SEED + offset + number) * (number % 3 == 1 ? -1 : 1)))
-                .flatMapToLong(seeds -> seeds)
-                .toArray();
+    private static boolean fails(Run run) {
+        try {
+            run.run();
+            return false;
+        } catch (AssertionError detected) {
+            return true;
+        }
     }
 
     @Test
     void stateMatchesTheModelAndItsOwnSnapshot() {
-        Long one = Long.getLong("seed");
-        Set<Class<?>> tried = new HashSet<>();
-        for (long seed :
-                one == null ? allSeeds(JOBS_SEEDS, TENANTS_SEEDS, TOPICS_SEEDS, OUTCOMES_SEEDS) : new long[] {one}) {
-            Run run = new Run(seed, InjectedBug.NONE);
-            try {
-                run.run();
-                tried.addAll(run.tried);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-            }
+        Set<Class<?>> tried = runAll(FIRST_SEED, SEEDS, Rules::of);
+        if (Long.getLong("seed") == null) {
+            assertThat(tried).as("the commands that Run.command() generates").contains(GoldenCommandsTest.commands());
         }
-        assertThat(one != null || tried.containsAll(List.of(GoldenCommandsTest.commands())))
-                .as("add the new command to Run.command(); it generated only %s", tried)
-                .isTrue();
     }
 
-    /** Starts with the seeds that detect bugs that few others do. */
-    private static LongStream seeds(int count) {
-        return LongStream.concat(LongStream.of(19, 16, 17, 7), LongStream.range(0, count));
-    }
-
-    /** The scenarios would detect each of these bugs if the real state had it. */
+    /** The default seeds would detect each of these bugs if the real state had it. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
     void injectedBugIsDetected(InjectedBug bug) {
-        long first = bug.needsTopics() ? FIRST_TOPICS_SEED : bug.needsTenants() ? FIRST_TENANTS_SEED : FIRST_JOBS_SEED;
-        LongStream seeds = bug.needsJobs() ? LongStream.range(first, first + 40) : seeds(40);
-        assertThat(seeds).as("seeds that detect it").anyMatch(seed -> {
-            try {
-                new Run(seed, bug).run();
-                return false;
-            } catch (AssertionError detected) {
-                return true;
-            }
-        });
+        assertThat(LongStream.range(0, SEEDS)).anyMatch(seed -> fails(new Run(seed, bug)));
     }
 
     /**
@@ -163,15 +152,9 @@ class StateModelTest {
      * so this uses tiny ones: exceeding them must not be observable.
      */
     @Test
+    @Tag("gate")
     void perEntryLimitsAreNotObservable() {
-        for (long seed : allSeeds(JOBS_SEEDS / 3, (TENANTS_SEEDS + 2) / 3, TOPICS_SEEDS / 3, OUTCOMES_SEEDS / 3)) {
-            Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
-            try {
-                run.run();
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-            }
-        }
+        runAll(FIRST_SEED + SEEDS, SEEDS / 2, TinyLimits.RIGHT);
     }
 
     /** Uses the level 5 rules, which lose information beyond these limits. */
@@ -179,14 +162,8 @@ class StateModelTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RIGHT")
     @Tag("slow")
     void ruleThatLosesDataBeyondALimitIsDetected(TinyLimits rules) {
-        assertThat(seeds(100)).as("seeds that detect it").anyMatch(seed -> {
-            try {
-                new Run(seed, InjectedBug.NONE, rules).run();
-                return false;
-            } catch (AssertionError detected) {
-                return true;
-            }
-        });
+        assertThat(LongStream.range(SEEDS, SEEDS + SEEDS / 2))
+                .anyMatch(seed -> fails(new Run(seed, InjectedBug.NONE, rules)));
     }
 
     private enum TinyLimits implements IntFunction<Rules> {
@@ -245,11 +222,17 @@ class StateModelTest {
 
         private long pauses;
 
+        private final List<Feature> features;
         private final boolean jobs;
-        private final boolean redrives;
-        private final boolean tenants;
-        private final boolean topics;
-        private final boolean outcomes;
+
+        /** The feature that has half of the commands for a while, so that its longer sequences occur among the others. */
+        private Feature focus = Feature.BASICS;
+
+        /** The rest of a {@link #rareSequence}. Each batch begins with the next of its parts. */
+        private final Deque<Supplier<List<Command>>> planned = new ArrayDeque<>();
+
+        /** The queues that a command has named, or that have reported a change, since the last comparison. */
+        private final Set<String> changed = new HashSet<>();
 
         /** The steps of redrives that a leader has prepared. */
         private final List<Command> steps = new ArrayList<>();
@@ -275,17 +258,18 @@ class StateModelTest {
             restored = new QueueState(MAX_QUEUES, rules);
             model = new ReferenceModel(
                     MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
-            redrives = seed < 0;
-            tenants = Math.abs(seed) >= FIRST_TENANTS_SEED;
-            outcomes = Math.abs(seed) >= FIRST_OUTCOMES_SEED;
-            topics = Math.abs(seed) >= FIRST_TOPICS_SEED && (!outcomes || Math.abs(seed) % 4 == 2);
-            jobs = redrives || seed >= FIRST_JOBS_SEED;
+            features = Feature.of(seed);
+            jobs = features.contains(Feature.JOBS);
             random = new Random(seed);
             idles = seed % 2 == 1;
         }
 
         void run() {
             for (int step = 0; step < STEPS; step++) {
+                if (step % STEPS_PER_FOCUS == 0) {
+                    focus = anyOf(features);
+                    planned.addAll(rareSequence(anyQueue()));
+                }
                 int member = random.nextInt(3);
                 if (random.nextInt(100) == 0) {
                     restoreFromBackups();
@@ -297,8 +281,20 @@ class StateModelTest {
                     case 2 -> restart(member);
                     default -> propose(member);
                 }
-                compare();
+                if ((step + 1) % STEPS_PER_RESTORE == 0) {
+                    restoreTwin();
+                    changed.addAll(model.queues.keySet()); // a change may also have gone unreported
+                }
+                if (!changed.isEmpty()) {
+                    compare();
+                    changed.clear();
+                }
             }
+            assertThat(restored.hash()).isEqualTo(state.hash());
+        }
+
+        private <T> T anyOf(List<T> choices) {
+            return choices.get(random.nextInt(choices.size()));
         }
 
         private void restoreFromBackups() {
@@ -319,6 +315,7 @@ class StateModelTest {
             model.advance(index, time());
             OutcomeModel.compare(model, state, bodies);
             BatchResult outcome = applyNow(bytes);
+            batch.commands().forEach(command -> changed.add(command.queue()));
             model.proposer = batch.node();
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
             assertThat(outcome).isEqualTo(new BatchResult.Applied(expected));
@@ -386,8 +383,8 @@ class StateModelTest {
 
         private BatchResult applyNow(byte[] bytes) {
             encoded = bytes;
-            List<String> calls = new ArrayList<>();
-            List<String> twinCalls = new ArrayList<>();
+            List<Object> calls = new ArrayList<>();
+            List<Object> twinCalls = new ArrayList<>();
             BatchResult outcome = invariants.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
             BatchResult twin =
                     restored.apply(index, time(), CommandCodec.decode(bytes), recording(twinCalls, Changes.NONE));
@@ -398,10 +395,10 @@ class StateModelTest {
         }
 
         /** Returns a proxy that records all calls and forwards them. */
-        private static Changes recording(List<String> calls, Changes to) {
+        private static Changes recording(List<Object> calls, Changes to) {
             return (Changes) Proxy.newProxyInstance(
                     Changes.class.getClassLoader(), new Class<?>[] {Changes.class}, (proxy, method, arguments) -> {
-                        calls.add(method.getName() + Arrays.toString(arguments));
+                        calls.add(List.of(method.getName(), Arrays.asList(arguments)));
                         try {
                             return method.invoke(to, arguments);
                         } catch (InvocationTargetException e) {
@@ -410,18 +407,29 @@ class StateModelTest {
                     });
         }
 
-        private void compare() {
-            byte[] snapshot = state.snapshot();
+        private void restoreTwin() {
             restored = StateSnapshot.read(restored.snapshot(), rules);
-            assertThat(restored.snapshot()).isEqualTo(snapshot);
-            assertThat(restored.hash()).isEqualTo(state.hash());
+            assertThat(restored.snapshot()).isEqualTo(state.snapshot());
+            assertThat(restored.outcomeBudget().countedBytes())
+                    .isEqualTo(state.outcomeBudget().countedBytes());
+            for (String name : model.queues.keySet()) {
+                assertThat(restored.tenants(name, TenantStats.MAX_LISTED))
+                        .isEqualTo(state.tenants(name, TenantStats.MAX_LISTED));
+            }
+        }
+
+        private void compare() {
             assertThat(restored.allStats()).isEqualTo(state.allStats());
             assertThat(state.allStats()).isEqualTo(List.copyOf(statsByQueue.values()));
             assertThat(statsByQueue.keySet()).isEqualTo(model.queues.keySet());
             model.queues.forEach((name, queue) -> assertThat(statsByQueue.get(name))
                     .isEqualTo(expectedStats(
                             name, queue, tokens(name), statsByQueue.get(name).outcomes())));
-            model.queues.forEach(this::compare);
+            model.queues.forEach((name, queue) -> {
+                if (changed.contains(name)) {
+                    compare(name, queue);
+                }
+            });
             OutcomeModel.compare(model, state, bodies);
             if (state.nextDue() == 0) {
                 return; // a purge has not released all bodies yet
@@ -444,11 +452,7 @@ class StateModelTest {
             if (jobs) {
                 compareSelections(name, queue);
             }
-            if (tenants) {
-                List<TenantStats> expected = queue.tenants.list();
-                assertThat(state.tenants(name, TenantStats.MAX_LISTED)).isEqualTo(expected);
-                assertThat(restored.tenants(name, TenantStats.MAX_LISTED)).isEqualTo(expected);
-            }
+            assertThat(state.tenants(name, TenantStats.MAX_LISTED)).isEqualTo(queue.tenants.list());
             for (StoredMessage message : all) {
                 ReferenceModel.Message plain = queue.messages.get(message.id());
                 assertThat(message.state()).isEqualTo(plain.state);
@@ -464,6 +468,11 @@ class StateModelTest {
                         .isEqualTo(plain.content);
                 assertThat(bodies.get(List.of(message.errorQueue(), message.errorBody())))
                         .isEqualTo(plain.error);
+                if (plain.state == StoredState.LEASED) {
+                    assertThat(state.queues().find(name).tracked.find(plain.id).purged)
+                            .as("whether the message is dropped when its lease ends")
+                            .isEqualTo(plain.purged);
+                }
             }
         }
 
@@ -584,10 +593,14 @@ class StateModelTest {
         @Override
         public void stats(ReplicatedQueueStats now) {
             statsByQueue.put(now.name(), now);
+            changed.add(now.name());
         }
 
         private CommandBatch batch(int member, long serial) {
             List<Command> commands = new ArrayList<>();
+            if (!planned.isEmpty() && serial == serial(member) + 1) {
+                commands.addAll(planned.remove().get());
+            }
             for (int i = random.nextInt(5); i >= 0; i--) {
                 Command next = command();
                 // The model does not know which of two equally old retry ids a full table forgets first.
@@ -599,6 +612,62 @@ class StateModelTest {
             }
             commands.forEach(command -> tried.add(command.getClass()));
             return new CommandBatch(node(member), epochs[member], serial, commands);
+        }
+
+        /** Returns commands that independent choices would seldom put in this order. */
+        private List<Supplier<List<Command>>> rareSequence(String queue) {
+            Command lease = new DeliveryCommand.Lease(queue, 9, 0, 1_000, 7);
+            Supplier<List<Command>> deliver =
+                    () -> List.of(new Command.SendAll(queue, List.of(message(), message(), message())), lease);
+            Supplier<List<Command>> reject = () -> List.of(nackLeased(queue, DeliveryCommand.NackType.REJECT));
+            return switch (random.nextInt(jobs ? 5 : 3)) {
+                case 0 -> { // a send is repeated after its keys have expired and the window has grown again
+                    Command keyed = sendEach(queue);
+                    yield List.of(
+                            () -> List.of(
+                                    keyed, new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 1L))),
+                            () -> List.of(
+                                    new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 2_000L)), keyed));
+                }
+                case 1 -> // dead letters survive a purge, and are then taken and returned
+                    List.of(
+                            deliver,
+                            reject,
+                            () -> List.of(new Command.Purge(queue), new DeliveryCommand.Requeue(queue, 0, 3)),
+                            () -> List.of(new Command.Take(queue, 3)),
+                            () -> List.of(putBack(queue)));
+                case 2 -> { // a message outlives its TTL while it is leased, and returns just before a lease
+                    var shortLived = new SendingCommand.OutgoingMessage(message(), 0, 5);
+                    yield List.of(
+                            () -> List.of(new SendingCommand.SendEach(queue, List.of(shortLived)), lease),
+                            () -> List.of(nackLeased(queue, DeliveryCommand.NackType.RETRY), lease));
+                }
+                default -> { // a dead-letter queue gets a limit after a move was prepared, and is then redriven
+                    String holder = "q" + (1 + random.nextInt(MAX_QUEUES));
+                    var options = new ConfigureOptions(
+                            ConfigureOptions.Precondition.NONE, holder, Map.of(), Set.of(), time());
+                    Command unlimited = new Command.Configure(holder, 0, 0);
+                    yield List.of(
+                            () -> List.of(unlimited, new Command.Configure(queue, Map.of(), options)),
+                            deliver,
+                            reject,
+                            () -> List.of(new Command.Configure(holder, random.nextInt(3), 0), move(queue), unlimited),
+                            () -> List.of(startRedrive(queue)),
+                            () -> List.of(redriveCommand(queue)));
+                }
+            };
+        }
+
+        private Command nackLeased(String name, DeliveryCommand.NackType type) {
+            List<DeliveryCommand.Delivery> all = leased(name).stream()
+                    .map(message -> new DeliveryCommand.Delivery(message.id, message.entry))
+                    .toList();
+            return all.isEmpty() ? nack(name) : new DeliveryCommand.Nack(name, uid(name), all, type, 0, message());
+        }
+
+        private List<ReferenceModel.Message> leased(String name) {
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            return queue == null ? List.of() : queue.in(each -> each == StoredState.LEASED);
         }
 
         private static boolean hasRetryId(Command command) {
@@ -620,17 +689,18 @@ class StateModelTest {
 
         private Command plainCommand() {
             String queue = anyQueue();
-            if (outcomes && random.nextInt(5) < 2) {
-                return outcomeCommand(queue);
-            } else if (topics && random.nextInt(3) == 0) {
-                return topicCommand(queue);
-            } else if (redrives && random.nextInt(4) == 0) {
-                return redriveCommand(queue);
-            } else if (tenants && random.nextInt(3) == 0) {
-                return tenantCommand(queue);
-            } else if (jobs && random.nextBoolean()) {
-                return jobCommand(queue);
-            }
+            return switch (random.nextBoolean() ? focus : random.nextInt(4) == 0 ? Feature.BASICS : anyOf(features)) {
+                case BASICS -> basicCommand(queue);
+                case JOBS -> jobCommand(queue);
+                // Redrives need the dead letters and the dead-letter queues of jobs.
+                case REDRIVES -> random.nextBoolean() ? redriveCommand(queue) : jobCommand(queue);
+                case TENANTS -> tenantCommand(queue);
+                case TOPICS -> topicCommand(queue);
+                case OUTCOMES -> outcomeCommand(queue);
+            };
+        }
+
+        private Command basicCommand(String queue) {
             return switch (random.nextInt(50)) {
                 case 0 -> new Command.DeleteQueue(queue);
                 case 1 -> new Command.Purge(queue);
@@ -803,10 +873,7 @@ class StateModelTest {
                                     Setting.TENANT_RATE_PERIOD,
                                     1_000L - 700L * random.nextInt(2)));
                 case 3 -> new Command.Configure(queue, Map.of(Setting.TENANT_MAX_MESSAGES, random.nextInt(3) * 4L));
-                case 4 -> {
-                    long belowId = random.nextBoolean() ? anyId(queue) : Long.MAX_VALUE;
-                    yield new PurgeTenant(queue, "t" + random.nextInt(3), belowId, 1 + random.nextInt(6));
-                }
+                case 4 -> purgeTenant(queue);
                 case 5, 6, 7, 8, 9 -> sendBacklog(queue);
                 case 10, 11, 12, 13 ->
                     new DeliveryCommand.Lease(
@@ -829,6 +896,17 @@ class StateModelTest {
             };
         }
 
+        /** Often ends just before or after a leased message of the tenant. */
+        private Command purgeTenant(String name) {
+            List<ReferenceModel.Message> leased = leased(name);
+            ReferenceModel.Message edge = leased.isEmpty() || random.nextBoolean() ? null : anyOf(leased);
+            int max = 1 + random.nextInt(6);
+            return edge == null || edge.content.tenant() == null
+                    ? new PurgeTenant(
+                            name, "t" + random.nextInt(3), random.nextBoolean() ? anyId(name) : Long.MAX_VALUE, max)
+                    : new PurgeTenant(name, edge.tenant(), edge.id + random.nextInt(2), max);
+        }
+
         /** Sends several messages of one tenant. Other tenants use the same groups. */
         private Command sendBacklog(String queue) {
             Map<String, String> headers = withTenant(
@@ -841,9 +919,9 @@ class StateModelTest {
                             .toList());
         }
 
-        /** Adds one of three tenants, or none. */
+        /** Adds one of three tenants, or none. The basic commands need runs of untracked messages, which have none. */
         private Map<String, String> withTenant(Map<String, String> headers) {
-            int tenant = tenants ? random.nextInt(4) : 3;
+            int tenant = features.contains(Feature.TENANTS) && focus != Feature.BASICS ? random.nextInt(4) : 3;
             Map<String, String> all = new HashMap<>(headers);
             if (tenant < 3) {
                 all.put(ReservedHeaders.TENANT, "t" + tenant);
@@ -968,7 +1046,6 @@ class StateModelTest {
                             time()));
         }
 
-        /** Without tenants it draws no random numbers, which would change the scenarios that detect the injected bugs. */
         private Command redrive(String queue) {
             ReplicatedQueueStats stats = state.stats(queue);
             var body = new MessageBody(
@@ -1185,11 +1262,11 @@ class StateModelTest {
     @Test
     @Tag("heavy")
     void noDecodableCommandBreaksTheState() {
-        Run run = new Run(FIRST_JOBS_SEED, InjectedBug.NONE);
+        Run run = new Run(0, InjectedBug.NONE);
         run.run();
         List<Run.Sent> batches = run.sent.stream().flatMap(List::stream).toList();
         QueueState state = run.state;
-        for (long seed = 0; seed < 1_000L * JOBS_SEEDS; seed++) {
+        for (long seed = 0; seed < 6_000 + 125L * SEEDS; seed++) {
             Random random = new Random(seed);
             byte[] bytes = Mutations.mutated(
                     batches.get(random.nextInt(batches.size())).batch(), random);
@@ -1209,7 +1286,7 @@ class StateModelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {FIRST_JOBS_SEED + 1, FIRST_TENANTS_SEED, FIRST_OUTCOMES_SEED})
+    @ValueSource(longs = {0, 3, 5})
     @Tag("slow")
     void corruptedSnapshotsAreRejectedOrRoundTrip(long scenario) {
         Run run = new Run(scenario, InjectedBug.NONE);

@@ -39,8 +39,9 @@ final class TenantModel {
     }
 
     private List<Message> in(String tenant, Predicate<StoredState> states) {
-        return queue.in(states).stream()
-                .filter(message -> message.tenant().equals(tenant))
+        return queue.messages.values().stream()
+                .filter(message ->
+                        states.test(message.state) && message.tenant().equals(tenant))
                 .toList();
     }
 
@@ -123,12 +124,13 @@ final class TenantModel {
 
     List<Message> deliverable(boolean onlyTracked) {
         long end = onlyTracked ? queue.firstUntracked() : Long.MAX_VALUE;
+        Map<String, Long> allowances = new HashMap<>();
         Map<String, Long> leased = new HashMap<>();
         return queue.ready().stream()
                 .filter(message -> message.id < end
                         || message.priority > 0
                         || !message.tenant().equals(NONE))
-                .filter(message -> allowance(message.tenant()) > 0)
+                .filter(message -> allowances.computeIfAbsent(message.tenant(), this::allowance) > 0)
                 .sorted(Comparator.comparing((Message message) -> -message.priority)
                         .thenComparing(message -> leased.computeIfAbsent(message.tenant(), this::leased))
                         .thenComparing(message -> turns.getOrDefault(message.tenant(), 0L)))
