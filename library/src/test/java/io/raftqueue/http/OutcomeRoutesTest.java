@@ -244,7 +244,7 @@ class OutcomeRoutesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aWaitEndsWhenItsTokenIsRevokedOrItsServerStops(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("access.txt"));
         String kept = AccessFile.addToken(file, "kept", List.of("browse"));

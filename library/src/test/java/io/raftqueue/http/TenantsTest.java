@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
@@ -20,6 +21,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.PurgeTenant;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -30,7 +32,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -224,5 +228,58 @@ class TenantsTest {
                 "ReceiveMessage", "'MaxNumberOfMessages':2,'AttributeNames':['All'],'MessageAttributeNames':['All']");
         assertThat(received.findValuesAsText("MessageGroupId")).containsExactly("before", "after");
         assertThat(received.findValues("MessageAttributes")).isEmpty();
+    }
+
+    @Test
+    void httpListsTheCountsAndLimitsOfTheLargestTenants() throws IOException, InterruptedException {
+        local.changeSettings(Map.of("tenantMaxLeased", "1", "tenantMaxMessages", "6", "lease", "1h"));
+        local.sendAll(List.of("a", "b", "c", "d"), payload -> of("large"));
+        local.sendAll(List.of("e", "f"), payload -> of("large").delay(Duration.ofHours(1)));
+        local.lease();
+        local.send("g", of("small"));
+
+        assertThat(json("GET " + path + "/tenants?limit=1", "").toString().replace('"', '\''))
+                .startsWith("{'tenants':[{'name':'large','ready':3,'leased':1,'delayed':2,'dead':0,")
+                .endsWith("'throttledBy':'tenantMaxLeased','refusedBy':'tenantMaxMessages'}]}");
+        assertThat(request("GET " + path + "/tenants?limit=0", "").status()).isEqualTo(400);
+        assertThat(request("GET " + path + "/tenants?limit=1001", "").status()).isEqualTo(400);
+    }
+
+    @Test
+    void aPurgeWithASelectionOrAConditionIsRefusedInsteadOfPurgingAll() throws IOException {
+        local.send("a", of("t"));
+        String purge = "DELETE " + path + "/tenants/t";
+
+        assertThat(List.of(
+                        request(purge, "{'ids':[9]}"),
+                        request(purge + "?state=dead", ""),
+                        request(purge, "", "If-Match: \"1\"")))
+                .allSatisfy(response -> assertThat(response.status()).isBetween(400, 499));
+        assertThat(local.size()).isOne();
+    }
+
+    @Test
+    @Tag("gate")
+    void aTenantThatFillsTheHeapIsRefusedAndNamed(@TempDir Path directory) {
+        try (RaftNode small = RaftNode.builder()
+                .directory(directory)
+                .standalone()
+                .maxHeapBytes(16 << 20)
+                .start()) {
+            RaftQueue<String> queue = small.queue(name, PayloadCodec.string()).withTimeout(WAIT);
+            assertThatThrownBy(() -> {
+                        for (int batch = 0; batch < 1_000; batch++) {
+                            queue.sendAll(
+                                    Collections.nCopies(1_000, "m"),
+                                    payload -> of("large").key(UUID.randomUUID().toString()));
+                        }
+                    })
+                    .isInstanceOf(OverloadedException.class);
+            queue.send("hello", of("small"));
+
+            assertThat(queue.tenants(9))
+                    .map(TenantStatus::name, TenantStatus::refusedBy)
+                    .containsExactly(tuple("large", "heap"), tuple("small", null));
+        }
     }
 }

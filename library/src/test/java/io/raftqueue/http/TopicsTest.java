@@ -404,7 +404,7 @@ class TopicsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aSubscriberThatStartsToDropIsLoggedOnce() {
         try (var log = new LoggedLines(DropMonitor.class)) {
             fillSubscribers();

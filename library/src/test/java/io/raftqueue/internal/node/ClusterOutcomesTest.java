@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Outcomes on real members, with their logs and snapshots. */
-@Tag("slow")
+@Tag("gate")
 @Timeout(180)
 class ClusterOutcomesTest {
     private static final Duration LONG = Duration.ofMinutes(2);

@@ -20,8 +20,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -47,12 +49,16 @@ class ManyOutcomesTest {
     }
 
     private void ackWithResults(List<Delivery> deliveries) {
-        queues.apply(new AckWithResults(
+        queues.apply(withResults(deliveries));
+    }
+
+    private Command withResults(List<Delivery> deliveries) {
+        return new AckWithResults(
                 new DeliveryCommand.Ack("q", queues.uid("q"), deliveries),
                 IntStream.range(0, deliveries.size()).boxed().toList(),
                 deliveries.stream()
                         .map(each -> body("result " + each.id(), 20 + random.nextInt(100)))
-                        .toList()));
+                        .toList());
     }
 
     private StoredOutcome outcome(long id) {
@@ -183,5 +189,65 @@ class ManyOutcomesTest {
         assertThat(queues.bodiesInLog()).isEqualTo(1);
         assertThat(result(1)).isEqualTo("result 1");
         assertThat(queues.state.findPinningBodies(1, 100)).isNull();
+    }
+
+    @Test
+    void anEntryForgetsAsManyRowsAsItAdds() {
+        queues.apply(new LimitOutcomes("q", 10 * OutcomeBudget.ROW_BYTES));
+        queues.applyAll(
+                Stream.generate(() -> withResults(sendAndLease(1_000))).limit(3).toList());
+
+        assertThat(stats().kept()).isEqualTo(10);
+    }
+
+    @Test
+    void aForgottenRangeCountsAllItsMessages() {
+        queues.ack("q", sendAndLease(5));
+        queues.apply(new LimitOutcomes("q", 1));
+
+        assertThat(stats()).isEqualTo(new OutcomeStats(0, 5, 0));
+    }
+
+    @Test
+    void aDeletedQueueReturnsItsPartOfTheBudget() {
+        ackWithResults(sendAndLease(5));
+        queues.apply(new Command.DeleteQueue("q"));
+
+        assertThat(queues.state.outcomeBudget().countedBytes()).isZero();
+        assertThat(queues.state.outcomeBudget().heapBytes()).isZero();
+        assertThat(queues.state.outcomeBudget().largestQueue()).isNull();
+    }
+
+    @Test
+    void theLastLimitOutlastsItsMember() {
+        queues.apply(new LimitOutcomes("q", 2 * OutcomeBudget.ROW_BYTES));
+        queues.state.outcomeBudget().retainMembers(Set.of());
+        queues.restart();
+        ackWithResults(sendAndLease(5));
+
+        assertThat(stats().kept()).isEqualTo(2);
+    }
+
+    @Test
+    void aRewriteOfAnotherBodyDoesNotReplaceAResult() {
+        ackWithResults(sendAndLease(1));
+        StoredOutcome stored = outcome(1);
+        queues.apply(new Rewrite(
+                "q", queues.uid("q"), List.of(new Rewritten(1, queues.uid("q"), stored.body(), body("job", 3)))));
+        queues.apply(new Rewrite(
+                "q",
+                queues.uid("q"),
+                List.of(new Rewritten(1, stored.bodyQueue(), stored.body() + 1, body("error", 5)))));
+
+        assertThat(result(1)).isEqualTo("result 1");
+    }
+
+    @Test
+    void aDeliveryThatAnAckNamesTwiceKeepsItsFirstResult() {
+        var ack = new DeliveryCommand.Ack(
+                "q", queues.uid("q"), Collections.nCopies(2, sendAndLease(1).get(0)));
+        queues.apply(new AckWithResults(ack, List.of(0, 1), List.of(body("first", 9), body("second", 9))));
+
+        assertThat(result(1)).isEqualTo("first");
     }
 }

@@ -116,17 +116,72 @@ class ManyTenantsTest {
         assertThat(node.state.tenants("q", 9)).extracting(TenantStats::name).containsExactly("other");
     }
 
+    @Test
+    void longNamesThatDifferOnlyAtTheirEndStayApartAndAreFreed() {
+        List<String> names = List.of("ä".repeat(16), "ä".repeat(16) + "a", "ä".repeat(16) + "b");
+        names.forEach(name -> send(name, 1));
+        node.restart();
+        assertThat(node.state.tenants("q", 9)).map(TenantStats::name).isEqualTo(names);
+
+        takeAll(names.size());
+        assertThat(trackedBytes()).isZero();
+    }
+
+    @Test
+    void aShortListHasTheLargestTenantsAlsoByDeadLetters() {
+        send("dead", 4);
+        node.reject("q", node.lease("q", 4), null);
+        sendOneEach(500);
+        send("t300", 2);
+        send("t499", 1);
+
+        assertThat(node.state.tenants("q", 3)).map(TenantStats::name).containsExactly("dead", "t300", "t499");
+        assertThat(node.state.tenants("q", 2)).map(TenantStats::name).containsExactly("dead", "t300");
+        assertThat(node.state.tenants("q", 0)).isEmpty();
+    }
+
+    @Test
+    void tenantsAreChargedForTheHeapOfTheirMessagesAndDeadLetters() {
+        send("a", 30);
+        node.reject("q", node.lease("q", 30), null);
+        assertThat(node.state.heapUsage(0).byTenant().get("q").get("a")).isPositive();
+        send("b", 20);
+        node.send("q", Collections.nCopies(10, new OutgoingMessage(BODY, HOUR, -1)));
+
+        HeapUsage usage = node.state.heapUsage(0);
+        long each = usage.byQueue().get("q") / 60;
+        assertThat(usage.byTenant().get("q"))
+                .isEqualTo(Map.of("a", 30 * each, "b", 20 * each, TenantRules.NO_NAME, 10 * each));
+    }
+
+    @Nested
+    class WithSeveralSteps extends Crowd {
+        WithSeveralSteps() {
+            super(3 * STEP);
+        }
+    }
+
     @Nested
     @Tag("slow")
-    class WithAHundredThousand {
-        private static final int TENANTS = 100_000;
+    class WithAHundredThousand extends Crowd {
+        WithAHundredThousand() {
+            super(100_000);
+        }
+    }
+
+    abstract class Crowd {
+        private final int tenants;
+
+        Crowd(int tenants) {
+            this.tenants = tenants;
+        }
 
         @Test
         void aDrainFreesAllHeap() {
-            sendOneEach(TENANTS);
+            sendOneEach(tenants);
             node.restart();
 
-            for (int left = TENANTS; left > 0; left -= 1_000) {
+            for (int left = tenants; left > 0; left -= 1_000) {
                 long reads = node.state.trackedReads();
                 assertThat(node.ack("q", node.lease("q", 1_000))).isEqualTo(new Result.Settled(List.of()));
                 assertThat(node.state.trackedReads() - reads).isLessThan(12_000);
@@ -138,15 +193,15 @@ class ManyTenantsTest {
 
         @Test
         void aPurgeFreesAllHeapInSteps() {
-            sendOneEach(TENANTS);
+            sendOneEach(tenants);
 
-            assertThat(node.apply(new Command.Purge("q"))).isEqualTo(new Result.Purged(TENANTS));
+            assertThat(node.apply(new Command.Purge("q"))).isEqualTo(new Result.Purged(tenants));
             assertThat(node.state.tenants("q", 9)).isEmpty();
-            send("t99999", 1);
+            send("t" + (tenants - 1), 1);
             node.restart();
 
-            assertThat(finishDueWork()).isGreaterThanOrEqualTo(TENANTS / STEP - 2);
-            assertThat(node.state.tenants("q", 9)).extracting(TenantStats::name).containsExactly("t99999");
+            assertThat(finishDueWork()).isGreaterThanOrEqualTo(tenants / STEP - 2);
+            assertThat(node.state.tenants("q", 9)).extracting(TenantStats::name).containsExactly("t" + (tenants - 1));
             assertThat(take()).isOne();
             assertThat(trackedBytes()).isZero();
             assertThat(node.bodiesInLog()).isZero();
@@ -159,7 +214,7 @@ class ManyTenantsTest {
             setRate(0, 1_000);
             node.restart();
 
-            assertThat(finishDueWork()).isEqualTo(TENANTS / STEP);
+            assertThat(finishDueWork()).isEqualTo(tenants / STEP);
             assertThat(trackedBytes()).isZero();
         }
 
@@ -169,15 +224,15 @@ class ManyTenantsTest {
 
             node.time += 2 * HOUR;
 
-            assertThat(finishDueWork()).isEqualTo(TENANTS / STEP);
+            assertThat(finishDueWork()).isEqualTo(tenants / STEP);
             assertThat(trackedBytes()).isZero();
         }
 
         private void emptyAllBuckets() {
             setRate(1, HOUR);
-            sendOneEach(TENANTS);
-            takeAll(TENANTS);
-            assertThat(trackedBytes()).isBetween(10L * TENANTS, 100L * TENANTS);
+            sendOneEach(tenants);
+            takeAll(tenants);
+            assertThat(trackedBytes()).isBetween(10L * tenants, 100L * tenants);
         }
     }
 }

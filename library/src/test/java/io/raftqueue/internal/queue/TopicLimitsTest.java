@@ -8,7 +8,9 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.SubscriberReport;
 import java.util.Collections;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -84,5 +86,40 @@ class TopicLimitsTest {
                                 body, i % (1 + takenPerDelayed) == 0 ? 60_000 : -1, -1))
                         .toList());
         node.state.allStats().forEach(queue -> node.apply(new Command.Take(queue.name(), 1_000, 0, true)));
+    }
+
+    @Test
+    void subscriptionsAreChargedToTheHeapOfTheirTopic() {
+        node.apply(subscribe("t", 1));
+        long before = heapOfTopic();
+        Subscriber filtered = subscriber("more", false, "region=eu,us");
+        node.apply(subscribe("t", subscriber("more", false)));
+        node.apply(subscribe("t", filtered));
+        assertThat(heapOfTopic()).isEqualTo(before + filtered.heapBytes());
+
+        node.apply(new Command.DeleteQueue("more"));
+        assertThat(heapOfTopic()).isEqualTo(before);
+    }
+
+    private long heapOfTopic() {
+        return node.state.heapUsage(0).byQueue().get("t");
+    }
+
+    @Test
+    void aSubscriberThatMayDropIsFullWhileItsLastMessageDoesNotFitAndBlocksOnlyForTheHeap() {
+        node.apply(subscribe("t", subscriber("s", true)));
+        node.set("s", Setting.MAX_BYTES, 1_999);
+        node.send("t", BODY);
+        node.send("t", BODY);
+        assertThat(report(false).drops()).isTrue();
+        assertThat(report(false).blocks()).isFalse();
+
+        node.set("s", Setting.MAX_BYTES, 2_000);
+        assertThat(report(false).drops()).isFalse();
+        assertThat(report(true).blocks()).isTrue();
+    }
+
+    private SubscriberReport report(boolean heapFull) {
+        return SubscriberReport.of("t", node.state::stats, queue -> heapFull).get(0);
     }
 }

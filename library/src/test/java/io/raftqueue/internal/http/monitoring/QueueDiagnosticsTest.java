@@ -8,8 +8,11 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
@@ -17,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,12 +28,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueDiagnosticsTest {
     @AutoClose
-    private final RaftNode node = RaftNode.temporary();
+    private final InternalNode node = InternalNode.of(RaftNode.temporary());
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("gate")
     void importedDeadLettersAreCountedBeforeAnyoneAsks(boolean recreated) {
-        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
         create("orders");
         if (recreated) {
             diagnostics.examine();
@@ -51,7 +56,7 @@ class QueueDiagnosticsTest {
     @Test
     void aRefusedTenantIsNamedUntilItIsPurged() {
         RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
-        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
 
         assertThat(issuesAfterAnIdleHour(diagnostics, 0))
                 .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
@@ -64,7 +69,7 @@ class QueueDiagnosticsTest {
     @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
     void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
         RaftQueue<String> orders = withTenantLimit(setting, value);
-        var diagnostics = new QueueDiagnostics(InternalNode.of(node), System::nanoTime);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
         assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
                 .containsExactly("No consumers on orders: 2 messages waiting");
 
@@ -128,6 +133,54 @@ class QueueDiagnosticsTest {
     }
 
     private long count(String source) {
-        return MovedDeadLetters.count(node.queueStats(source), InternalNode.of(node));
+        return MovedDeadLetters.count(node.queueStats(source), node);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, 0, tenantMaxLeased=1",
+        "0, 1/h, tenantRateLimit=1/h",
+        "2, 1/h, tenantRateLimit=1/h",
+        "1, 1/h, tenantMaxLeased=1 or tenantRateLimit=1/h"
+    })
+    void theLimitOfMessagesWithoutATenantIsNamed(String maxLeased, String rate, String expected) {
+        RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+        orders.changeSettings(Map.of("tenantMaxLeased", maxLeased, "tenantRateLimit", rate));
+        orders.sendAll(List.of("a", "b"));
+        orders.leaseAsync(Duration.ZERO).join();
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        diagnostics.examine();
+
+        assertThat(diagnostics.of(node.queueStats("orders")).tenants())
+                .isEqualTo(new TenantLimits(null, expected, true));
+    }
+
+    @Test
+    void aTenantIsBlamedForTheHeapOnlyWhileItsQueueHasRoom() {
+        withTenantLimit("tenantMaxMessages", "9");
+        ReplicatedQueueStats queue = node.replicatedStats("orders");
+        List<TenantStats> largest = List.of(new TenantStats("acme", 2, 0, 0, 0, 1, TenantStats.AT_HEAP_LIMIT));
+
+        assertThat(TenantLimits.of(queue, largest, false).refused()).contains("acme", "heap");
+        assertThat(TenantLimits.of(queue, largest, true)).isEqualTo(TenantLimits.NONE);
+    }
+
+    @Test
+    void aBlockingSubscriberIsReportedAheadOfManyThatDrop() {
+        for (int i = 0; i < 7; i++) {
+            RaftQueue<String> subscriber = node.queue("s" + i, PayloadCodec.string());
+            subscriber.changeSettings(Map.of("maxMessages", "1"));
+            node.queue("t", PayloadCodec.string())
+                    .addSubscription(Subscription.of(subscriber.name()).dropWhenFull(i < 6));
+        }
+        node.queue("t", PayloadCodec.string()).send("fills all");
+
+        List<HealthIssue> issues = TopicHealth.of(node, node.queues()).issues();
+        assertThat(issues)
+                .map(HealthIssue::kind)
+                .hasSize(6)
+                .startsWith("subscriber-blocks", "subscriber-drops")
+                .endsWith("more-subscribers");
+        assertThat(issues.get(5).description()).endsWith(": 2");
     }
 }

@@ -556,4 +556,60 @@ class HeapCapacityTest {
                 .results()
                 .get(0);
     }
+
+    @Test
+    void messagesWithoutATenantAreRejectedLikeALargeTenant() {
+        apply(sendAs("small", 1));
+        fillWithDelayed("q");
+
+        assertThat(rejection(sendDelayed())).hasMessageContaining("without a tenant");
+        assertThat(isRejected(sendAs("small", 1))).isFalse();
+    }
+
+    @Test
+    void aRefusedBatchOfATenantIsReportedForAMinute() {
+        capacity = new HeapCapacity(new HeapBudget(600_000, () -> 0, () -> {}), () -> time * 1_000_000);
+        fillWithTenant("large", 1_000);
+        assertThat(capacity.refusesSends("q", "large")).isTrue();
+
+        time += 60_001;
+        capacity.refresh(state);
+        assertThat(capacity.refusesSends("q", "large")).isFalse();
+    }
+
+    @Test
+    void aLeaseAmongTenantsIsNotRestrictedWhileThereIsRoom() {
+        apply(sendAs("small", 1));
+        capacity.refresh(state);
+
+        assertThat(capacity.restrict(lease(), state::stats)).isEqualTo(lease());
+    }
+
+    @Test
+    void aFullQueueRefusesNewTenantsAndNewSubscriptionsButNotRepeatedOnes() {
+        fillWithDelayed("q");
+        assertThat(isRejected(sendAs("new", 1))).isTrue();
+        assertThat(capacity.refusesSends("q", "new")).isTrue();
+        assertThat(isRejected(subscribe("q", 1))).isTrue();
+
+        apply(subscribe("q", 1));
+        assertThat(isRejected(subscribe("q", 1))).isFalse();
+    }
+
+    @Test
+    void outcomesAreChargedToTheHeapUntilTheNodeCloses() {
+        var budget = new HeapBudget(600_000);
+        long free = budget.free();
+        capacity = new HeapCapacity(budget, () -> 0);
+        apply(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 1_000L)));
+        apply(new Command.Send("q", PLAIN));
+        apply(new Command.Take("q", 1));
+        capacity.refresh(state);
+        assertThat(free - budget.free() - state.heapUsage(0).total() * 3 / 2)
+                .isPositive()
+                .isEqualTo(state.outcomeBudget().heapBytes());
+
+        capacity.close();
+        assertThat(budget.free()).isEqualTo(free);
+    }
 }
