@@ -346,7 +346,6 @@ final class ReferenceModel {
         queues.values().forEach(queue -> refill(queue, newTime - time));
         time = newTime;
         queues.values().forEach(queue -> queue.outcomes.time = time);
-        keys.values().removeIf(key -> key.isExpired(time));
         for (ModelQueue queue : queues.values()) {
             for (Message message : List.copyOf(queue.messages.values())) {
                 boolean leased = message.state == StoredState.LEASED;
@@ -504,6 +503,8 @@ final class ReferenceModel {
     }
 
     Result apply(Command command) {
+        // An earlier command of the entry may have shortened a window.
+        keys.values().removeIf(key -> key.isExpired(time));
         if (command instanceof ClientCommand clientCommand) {
             return applyOnce(clientCommand);
         }
