@@ -3,12 +3,10 @@ package io.raftqueue.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.internal.time.ForwardingClock;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -53,9 +51,12 @@ final class BackoffSkippingClock extends ForwardingClock {
         super.parkUntil(deadline);
     }
 
-    /** Closes a client, and lets the time pass for which it waits for its calls. */
-    void close(RaftQueueClient client) {
-        Future<?> closed = SingleNodeFixture.runOnNewThread(Executors.callable(client::close));
+    /** Closes a client or a worker, and lets the time pass for which it waits for its calls. */
+    void close(AutoCloseable resource) {
+        Future<?> closed = SingleNodeFixture.runOnNewThread(() -> {
+            resource.close();
+            return null;
+        });
         await().until(() -> {
             advance(Duration.ofSeconds(1));
             return closed.isDone();

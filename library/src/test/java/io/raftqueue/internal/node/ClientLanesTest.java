@@ -135,7 +135,8 @@ class ClientLanesTest {
         holdLargeRequests();
         fixture.queue().send("job");
         var returned = new CompletableFuture<CompletableFuture<Long>>();
-        try (Worker unused = orders.subscribe(4, delivery -> returned.complete(bulk.sendAsync(LARGE)))) {
+        Worker worker = orders.subscribe(4, delivery -> returned.complete(bulk.sendAsync(LARGE)));
+        try {
             largeArrived.join();
             returned.join();
             for (int i = 0; i < 20; i++) {
@@ -148,6 +149,8 @@ class ClientLanesTest {
             largeMayPass.complete(null);
             awaitAcks(1);
             assertThat(stored("bulk")).containsExactly("large");
+        } finally {
+            clock.close(worker);
         }
     }
 
@@ -231,7 +234,7 @@ class ClientLanesTest {
         fixture.queue().sendAll(List.of("sends", "runs"));
         var started = new CountDownLatch(2);
         List<LeasedMessage<String>> deliveries = new CopyOnWriteArrayList<>();
-        try (Worker unused = orders.subscribe(2, delivery -> {
+        Worker worker = orders.subscribe(2, delivery -> {
             deliveries.add((LeasedMessage<String>) delivery);
             started.countDown();
             started.await();
@@ -240,7 +243,8 @@ class ClientLanesTest {
             } else {
                 largeMayPass.join();
             }
-        })) {
+        });
+        try {
             largeArrived.join();
             long later = clock.nanoTime() + 2 * lease.toNanos();
             try {
@@ -256,6 +260,8 @@ class ClientLanesTest {
                 largeMayPass.complete(null);
             }
             awaitAcks(2);
+        } finally {
+            clock.close(worker);
         }
     }
 
