@@ -1,0 +1,80 @@
+package io.raftqueue.internal.remote.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** When a client follows a new cluster, and how it keeps the messages of the old one apart. */
+@Tag("deterministic")
+class ClusterBindingTest {
+    private static final UUID OWN = new UUID(0, 1);
+    private static final UUID OTHER = new UUID(0, 2);
+
+    private final AtomicInteger changes = new AtomicInteger();
+    private final ClusterBinding binding = new ClusterBinding(changes::incrementAndGet);
+
+    @Test
+    void clientMovesOnlyWhenAllItsServersNameTheSameCluster() {
+        binding.onRejected(0, OTHER);
+        assertThat(binding.onServed(0, OWN)).isTrue();
+        assertThat(binding.onServed(1, null)).isTrue();
+        assertThat(binding.onServed(2, OTHER)).isFalse();
+        binding.onRejected(0, OTHER);
+        binding.onRejected(1, new UUID(0, 3));
+        binding.onServed(0, OWN);
+        binding.onRejected(1, OTHER);
+        assertThat(binding.epoch()).isEqualTo(new ClusterBinding.Epoch(1, OWN));
+
+        binding.onRejected(0, OTHER);
+        assertThat(binding.epoch()).isEqualTo(new ClusterBinding.Epoch(2, OTHER));
+
+        binding.onRejected(0, OTHER);
+        binding.onRejected(1, OTHER);
+        assertThat(changes).as("after delayed rejections").hasValue(1);
+    }
+
+    private static List<Command> settlements(long uid) {
+        var deliveries = List.of(new DeliveryCommand.Delivery(5, 6));
+        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
+        var ack = new DeliveryCommand.Ack("q", uid, deliveries);
+        return List.of(
+                ack,
+                new DeliveryCommand.AckLeased("q", uid, deliveries),
+                new AckWithResults(ack, List.of(0), List.of(body)),
+                new DeliveryCommand.Nack("q", uid, deliveries, DeliveryCommand.NackType.RELEASE, -1, null),
+                new DeliveryCommand.Extend("q", uid, deliveries, 1_000, true),
+                new DeliveryCommand.SettleAnyDelivery("q", uid, deliveries, 1_000),
+                new SendingCommand.AckAndSend(
+                        "q", uid, deliveries.get(0), List.of(new SendingCommand.TargetedSend("other", body))));
+    }
+
+    @Test
+    void everySettlementNamesItsQueueOnlyInItsOwnCluster() {
+        var runs = new Result.Runs(List.of(new Result.Taken(3, 1, 1), new Result.Taken(3, 5, 1)));
+        long uid = ((Result.Taken) ClusterEpochs.tag(runs, 1).parts().get(1)).queueUid();
+        List<Command> tagged = settlements(uid);
+
+        assertThat(uid).isNotEqualTo(3);
+        assertThat(tagged)
+                .<Class<?>>map(Command::getClass)
+                .containsExactlyInAnyOrder(DeliveryCommand.SettleCommand.class.getPermittedSubclasses());
+        assertThat(tagged).map(command -> ClusterEpochs.untag(command, 1)).isEqualTo(settlements(3));
+        assertThat(tagged)
+                .map(command -> ClusterEpochs.untag(ClusterEpochs.bind(command, 2), 2))
+                .isEqualTo(tagged);
+        assertThat(settlements(3))
+                .map(command -> ClusterEpochs.bind(command, 1))
+                .isEqualTo(tagged);
+    }
+}

@@ -1,0 +1,295 @@
+package io.raftqueue.internal.remote.client;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.OutcomeSource;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.OutcomeKind;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.remote.ClientFailure.Kind;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ClientRequest.Await;
+import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
+import io.raftqueue.internal.remote.ClientRequest.Fence;
+import io.raftqueue.internal.remote.ClientRequest.GetOutcomes;
+import io.raftqueue.internal.remote.ClientRequest.GetStats;
+import io.raftqueue.internal.remote.ClientRequest.Watch;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.remote.ServerInfo;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** How a client shares requests between the reads and waits of its callers, and what a lost response means for them. */
+class ReadsAndWaitsTest extends ScriptedClientFixture {
+    private static final Result LEASED = new Result.Leased(3, 7, 1, 3, 7, 1, 9, 1_000);
+
+    private final CompletableFuture<Long> leasedAt = new CompletableFuture<>();
+
+    private CompletableFuture<Result> awaitLease(String queue, Duration wait) {
+        return client.leaseOnArrival(
+                new DeliveryCommand.Lease(queue, 1, 0, 0, 7), wait.toNanos(), leasedAt::complete, late::complete);
+    }
+
+    private CompletableFuture<Result> awaitLease(String queue) {
+        return awaitLease(queue, Duration.ofHours(1));
+    }
+
+    private static Result outcomes(StoredOutcome... outcomes) {
+        return new Result.LookedUp(List.of(outcomes));
+    }
+
+    @Test
+    void readDoesNotJoinARequestThatHasStartedAndFailsAlone() throws Exception {
+        client.readBarrier("a", deadline);
+        var started = first.next(GetStats.class);
+        var allowed = client.readBarrier("a", deadline);
+        var forbidden = client.readBarrier("b", deadline);
+        started.respond();
+
+        var next = first.next(GetStats.class);
+        assertThat(next.request.queues()).containsExactly("a", "b");
+        assertThat(allowed).isNotDone();
+        next.reject(2, Kind.NOT_ALLOWED);
+        allowed.get();
+        assertFails(forbidden, NotAllowedException.class);
+    }
+
+    @Test
+    void readsAreSplitAtTheLimitOfARequest() throws Exception {
+        client.readBarrier(deadline);
+        var started = first.next(GetStats.class);
+        for (int i = 0; i <= ClientRequest.MAX_QUEUES; i++) {
+            client.readBarrier("q" + i, deadline);
+        }
+        started.respond();
+        first.next(GetStats.class).respond();
+
+        assertThat(first.next(GetStats.class).request.queues()).hasSize(1);
+    }
+
+    @Test
+    void rejectionOfAWholeReadReachesItsCaller() throws Exception {
+        var read = client.readBarrier("q", deadline);
+        first.next(GetStats.class).reject(0, Kind.OVERLOADED);
+        assertFails(read, OverloadedException.class);
+
+        var listed = client.refreshAllStats();
+        first.next(ClientRequest.GetAllStats.class).reject(0, Kind.OVERLOADED);
+        assertFails(listed, OverloadedException.class);
+    }
+
+    @Test
+    void readThatAnotherClusterAnsweredIsRepeated() throws Exception {
+        contact();
+        var read = client.readBarrier(deadline);
+        first.info = new ServerInfo(new UUID(0, 2), "", "", false);
+        first.next(GetStats.class).respond();
+
+        second.next(GetStats.class);
+        assertThat(read).isNotDone();
+    }
+
+    @Test
+    void olderClusterIsNotAskedForWhatItLacks() throws Exception {
+        first.level = 8;
+        var tenants = client.tenants("q", 9, deadline);
+        first.next(GetStats.class).respond();
+        assertThat(tenants.get()).isEmpty();
+
+        var subscribers = client.subscribers("q", deadline);
+        first.next(GetStats.class).respond();
+        assertThat(subscribers.get()).isEmpty();
+
+        var outcome = client.findOutcome(new OutcomeLookup("q", 1), deadline);
+        first.next(GetStats.class).respond();
+        assertThat(outcome.get().outcome().kind()).isEqualTo(OutcomeKind.NOT_KEPT);
+    }
+
+    @Test
+    void leaseBeginsWhenTheServerStoppedWaitingAndTheNextPollHasANewNumber() throws Exception {
+        long start = clock.nanoTime();
+        var leased = awaitLease("q");
+        var poll = first.next(AwaitLease.class);
+        clock.advance(ofMillis(900));
+        first.waitedMillis = 700;
+        poll.respond(LEASED);
+
+        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+        assertThat(Duration.ofNanos(leasedAt.get() - start)).hasMillis(700);
+        awaitLease("q");
+        AwaitLease next = first.next(AwaitLease.class).request;
+        assertThat(next.session()).isEqualTo(poll.request.session());
+        assertThat(next.request()).isEqualTo(poll.request.request() + 1);
+    }
+
+    @Test
+    void recoveredLeaseBeginsWithItsPoll() throws Exception {
+        long start = clock.nanoTime();
+        var leased = awaitLease("q");
+        var poll = first.next(AwaitLease.class);
+        clock.advance(ofMillis(900));
+        poll.lose();
+        var fence = second.next(Fence.class);
+        fence.respond(LEASED);
+
+        assertThat(fence.request)
+                .isEqualTo(new Fence(poll.request.session(), poll.request.request(), ClientRole.RECEIVE, "q"));
+        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+        assertThat(leasedAt.get()).isEqualTo(start);
+    }
+
+    @Test
+    void cancelledPollHandsOverWhatItLeased() throws Exception {
+        var leased = awaitLease("q");
+        first.next(AwaitLease.class);
+        leased.cancel(false);
+        first.next(Fence.class).respond(LEASED);
+
+        assertThat(late.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+    }
+
+    @Test
+    void pollThatIsRejectedBehindAProxyGetsTheLeaseOfAnotherCopy() throws Exception {
+        first.proxied = true;
+        var leased = awaitLease("q");
+        first.next(AwaitLease.class).reject(0, Kind.OVERLOADED);
+        first.next(Fence.class).respond(LEASED);
+
+        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+    }
+
+    @Test
+    void pollsAreFewAndEndBeforeTheirCallers() throws Exception {
+        assertThat(awaitLease("a", ofMillis(999))).isNull();
+        awaitLease("a", ofSeconds(3));
+        assertThat(first.next(AwaitLease.class).request.millis()).isEqualTo(2_500);
+
+        assertThat(Stream.of("a", "b", "c", "d", "e").filter(queue -> awaitLease(queue) != null))
+                .containsExactly("b", "c", "d");
+        assertThat(first.next(AwaitLease.class).request.millis()).isEqualTo(8_000);
+    }
+
+    @Test
+    void failedReadEndsTheLongPollsOfItsServer() throws Exception {
+        client.watchQueue("q", false);
+        first.next(Await.class);
+        var read = client.readBarrier(deadline);
+        var stats = first.next(GetStats.class);
+        read.cancel(false);
+        stats.lose();
+
+        assertThat(second.next(Await.class).request.queues()).containsExactly(new Watch("q", false));
+    }
+
+    @Test
+    void furtherQueuesShareAPollThatOutlivesARejection() throws Exception {
+        var rejected = new CompletableFuture<String>();
+        var notified = new CompletableFuture<String>();
+        client.onRejection((queue, reason) -> rejected.complete(queue));
+        client.onArrival(notified::complete);
+        for (String queue : List.of("a", "b", "c")) {
+            client.watchQueue(queue, false);
+            client.watchQueue(queue, false);
+            first.next(Await.class);
+        }
+        client.watchQueue("d", false);
+        clock.advance(ofMillis(5));
+
+        var merged = first.next(Await.class);
+        assertThat(merged.request.queues()).map(Watch::queue).containsExactly("d", "a");
+        merged.reject(2, Kind.NOT_ALLOWED);
+        assertThat(rejected.get()).isEqualTo("a");
+        first.next(Await.class).respond();
+        assertThat(notified.get()).isEqualTo("d");
+    }
+
+    @Test
+    void queueOfAFailedPollIsCheckedAgainAfterASecond() throws Exception {
+        var notified = new CompletableFuture<String>();
+        client.onArrival(notified::complete);
+        client.watchQueue("q", false);
+        first.next(Await.class).reject(0, Kind.OVERLOADED);
+        clock.advanceToDeadlineIn(ofSeconds(1));
+
+        assertThat(notified).isCompletedWithValue("q");
+    }
+
+    @Test
+    void eachWaitOfASharedPollGetsItsOwnOutcome() throws Exception {
+        List<CompletableFuture<OutcomeSource.Report>> waits = new ArrayList<>();
+        for (int id = 0; id < 7; id++) {
+            waits.add(client.awaitOutcome(new OutcomeLookup("q", id + 1), 1));
+            if (id < 4) {
+                first.next(GetOutcomes.class);
+            }
+        }
+        clock.advance(ofMillis(10));
+        var merged = first.next(GetOutcomes.class);
+        assertThat(merged.request.lookups()).map(OutcomeLookup::id).containsExactly(5L, 6L, 7L, 1L);
+        merged.reject(4, Kind.NOT_ALLOWED);
+        assertFails(waits.get(0), NotAllowedException.class);
+
+        var result = new MessageBody(new byte[] {42}, "", Map.of(), 0, null);
+        first.next(GetOutcomes.class)
+                .respond(
+                        Map.of(),
+                        List.of(new ProtocolResponse.Body(3, 2, MessageCodec.encode(result))),
+                        outcomes(
+                                new StoredOutcome(5, OutcomeKind.LEASED),
+                                new StoredOutcome(6, OutcomeKind.DONE, 3, 1, null, 0),
+                                new StoredOutcome(7, OutcomeKind.DONE, 3, 2, null, 0)));
+
+        assertThat(waits.get(6).get().body()).isEqualTo(result);
+        assertThat(first.next(GetOutcomes.class).request.lookups())
+                .as("the pending message, and the one whose result did not fit")
+                .map(OutcomeLookup::id)
+                .containsExactly(5L, 6L);
+    }
+
+    @Test
+    void waitForAnOutcomeIsAccompaniedByProbes() throws Exception {
+        client.awaitOutcome(new OutcomeLookup("q", 1), 1);
+        first.next(GetOutcomes.class);
+        clock.advance(ofSeconds(2));
+
+        assertThat(first.next(GetStats.class).request.queues()).isEmpty();
+    }
+
+    @Test
+    void waitingLeaseIsAccompaniedByProbes() throws Exception {
+        awaitLease("q");
+        first.next(AwaitLease.class);
+        clock.advance(ofSeconds(2));
+
+        assertThat(first.next(GetStats.class).request.queues()).containsExactly("q");
+    }
+
+    @Test
+    void fetchedBodyIsHeldUntilItIsReleased() throws Exception {
+        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
+        var leased = awaitLease("q");
+        first.next(AwaitLease.class)
+                .respond(Map.of(), List.of(new ProtocolResponse.Body(3, 7, MessageCodec.encode(body))), LEASED);
+        leased.get();
+
+        assertThat(client.cachedBody(3, 7)).isEqualTo(body);
+        assertThat(client.cachedBody(4, 7)).isNull();
+        client.releaseBodies(new Result.Taken(3, 7, 1));
+        assertThat(client.cachedBody(3, 7)).isNull();
+    }
+}
