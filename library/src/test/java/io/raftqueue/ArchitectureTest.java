@@ -48,6 +48,7 @@ class ArchitectureTest {
     private static final String BACKEND = INTERNAL + "backend..";
     private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
+    private static final String DEAD_LETTERS = INTERNAL + "deadletter..";
     private static final String PLATFORM = INTERNAL + "platform..";
     private static final String TIME = INTERNAL + "time..";
 
@@ -93,6 +94,17 @@ class ArchitectureTest {
                         INTERNAL + "command..",
                         INTERNAL + "settings..",
                         INTERNAL + "tls.."),
+                rule(
+                        DEAD_LETTERS,
+                        API,
+                        TIME,
+                        "io.raftqueue.codec..",
+                        INTERNAL + "command..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        "com.fasterxml.jackson..",
+                        "org.slf4j.."),
                 rule(INTERNAL + "wire.."),
                 rule(TIME),
                 rule(PLATFORM),
@@ -246,6 +258,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node..",
+                        DEAD_LETTERS,
                         BACKEND,
                         REMOTE,
                         REMOTE + ".client..",
@@ -333,6 +346,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "member..",
+                        DEAD_LETTERS,
                         API,
                         TIME,
                         BACKEND,
@@ -364,6 +378,7 @@ class ArchitectureTest {
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),
                 rule(
                         "io.raftqueue.jmx..",
+                        DEAD_LETTERS,
                         API,
                         HTTP + ".json..",
                         "io.raftqueue.codec..",
@@ -438,6 +453,8 @@ class ArchitectureTest {
                         "com.fasterxml.jackson.."),
                 rule(
                         HTTP + ".routes..",
+                        DEAD_LETTERS,
+                        TIME,
                         REMOTE,
                         API,
                         HTTP + "..",

@@ -5,7 +5,6 @@ import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +136,7 @@ record NodeBean(InternalNode node) implements NodeMXBean {
                     queue.depth(),
                     queue.leased(),
                     queue.delayed(),
-                    queue.dead() + MovedDeadLetters.count(queue, node),
+                    queue.dead() + node.countMoved(queue),
                     queue.depth() == 0 ? "-" : age(Duration.ofMillis(queue.oldestAgeMillis())),
                     state(queue));
         }

@@ -15,11 +15,12 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.deadletter.ErrorGroups;
+import io.raftqueue.internal.deadletter.MovedDeadLetters;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.FilterText;
@@ -116,7 +117,7 @@ final class QueueBean implements QueueMXBean {
     public long getDeadMoved() {
         return stat(stats -> {
             CurrentCaller.authorize(Operation.BROWSE, name, stats.settings().deadLetterQueue());
-            return MovedDeadLetters.count(stats, node);
+            return node.countMoved(stats);
         });
     }
 
@@ -275,14 +276,22 @@ final class QueueBean implements QueueMXBean {
     @Override
     public List<String> errors() {
         return PlainErrors.call(() -> {
-            var counts = new ErrorCounts();
+            var groups = new ErrorGroups();
             Predicate<MessageStatus<EncodedMessage>> count = dead -> {
-                counts.add(error(dead));
+                groups.add(dead);
                 return true;
             };
             scanMoved((dead, holder) -> count.test(dead));
             scanOwn(count);
-            return counts.table();
+            groups.compact();
+            var table = new TextTable("ERROR", "COUNT", "TEXT");
+            groups.mostFrequentFirst()
+                    .forEach(group -> table.add(
+                            group.kind().id(), group.count(), group.kind().text()));
+            if (groups.omitted() > 0) {
+                table.add("-", groups.omitted(), "rarer errors");
+            }
+            return table.lines();
         });
     }
 

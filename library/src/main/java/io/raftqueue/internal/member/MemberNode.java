@@ -5,6 +5,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -20,7 +21,6 @@ import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
 public final class MemberNode extends ReplicatedNode implements RaftNode, InternalNode {
     final Replica replica;
     private final NodeOptions options;
-    private final OriginScans originScans;
 
     /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
@@ -61,7 +60,6 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
                 maxFetchedBytes);
         this.replica = (Replica) backend; // which the opener returned
         this.options = options;
-        this.originScans = new OriginScans(this, clock, threads.timer, threads.readers());
     }
 
     /** Starts a member of a cluster. */
@@ -134,8 +132,8 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
-    public long countMoved(MovedDeadLetters moved) {
-        return originScans.count(moved);
+    public long countMoved(QueueStats source) {
+        return movedCounts.estimate(source);
     }
 
     @Override

@@ -4,7 +4,6 @@
  * <ul>
  *   <li>{@code MemberNode} starts the replica, and adds status, membership changes, backups and the service for clients.
  *   <li>{@code LeadershipTransfer} follows one transfer to its end.
- *   <li>{@code OriginScans} counts the messages of dead-letter queues by their origin.
  *   <li>{@code StoppedNode} reads, recovers and restores the directory of a member that is not running.
  * </ul>
  */

@@ -13,7 +13,6 @@ import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.ClientEndpoint;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -72,11 +71,6 @@ final class ClientNode extends ReplicatedNode {
     @Override
     public CompletableFuture<List<TenantStats>> largestTenants(String queue) {
         return CompletableFuture.completedFuture(List.of());
-    }
-
-    @Override
-    public long countMoved(MovedDeadLetters moved) {
-        return -1;
     }
 
     @Override

@@ -31,6 +31,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.TargetedSend;
+import io.raftqueue.internal.deadletter.MovedCounts;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
@@ -95,7 +96,7 @@ public abstract class ReplicatedNode implements InternalNode {
 
     final Receipts receipts;
     final Refusals refusals;
-    final MovedCounts movedCounts = new MovedCounts(this);
+    protected final MovedCounts movedCounts;
     final AckResults results = new AckResults(this);
     final OutcomeCalls outcomes = new OutcomeCalls(this);
     final Traces traces;
@@ -146,6 +147,7 @@ public abstract class ReplicatedNode implements InternalNode {
             relay.close();
             throw e;
         }
+        this.movedCounts = new MovedCounts(this, clock, threads.timer, threads.readers());
         this.refusals = new Refusals(this, relay);
         this.receipts = new Receipts(backend::secret, backend::clusterUid);
 

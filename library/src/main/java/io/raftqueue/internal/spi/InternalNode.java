@@ -101,8 +101,17 @@ public interface InternalNode extends RaftNode {
     /** Returns the few largest tenants of a queue, to name those that have reached a limit. */
     CompletableFuture<List<TenantStats>> largestTenants(String queue);
 
-    /** Returns their number, and keeps it current in the background from now on; -1 if the node cannot. */
-    long countMoved(MovedDeadLetters moved);
+    /**
+     * Estimates how many dead letters of a queue wait in its dead-letter queue. The stats give an upper bound for those
+     * that were moved. A member also reads that queue in the background, and then counts removals and imports too.
+     */
+    default long countMoved(QueueStats source) {
+        String name = source.settings().deadLetterQueue();
+        QueueStats holder = name == null ? null : queueStats(name);
+        return holder == null
+                ? 0
+                : Math.min(holder.depth() + holder.delayed(), Math.max(0, source.setAside() - source.dead()));
+    }
 
     /** Returns the queue's redrives that have not ended. */
     List<RedriveStatus> runningRedrives(String queue);

@@ -44,7 +44,7 @@ public record QueueMetric(String name, String description, Reader reader) {
             new QueueMetric(
                     "raftqueue_queue_dead_moved",
                     "Dead letters that wait in the queue's deadLetterQueue: the command queue errors shows the reasons",
-                    (queue, node) -> node == null ? Double.NaN : MovedDeadLetters.count(queue, node)),
+                    (queue, node) -> node == null ? Double.NaN : node.countMoved(queue)),
             queue(
                     "bytes",
                     "Payload bytes of all messages except dead letters: sends are rejected at the queue's"

@@ -3,6 +3,7 @@ package io.raftqueue.internal.spi;
 import io.raftqueue.Handler;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
@@ -122,8 +123,8 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
-    public long countMoved(MovedDeadLetters moved) {
-        return inner == null ? -1 : inner.countMoved(moved);
+    public long countMoved(QueueStats source) {
+        return inner == null ? InternalNode.super.countMoved(source) : inner.countMoved(source);
     }
 
     @Override

@@ -16,9 +16,6 @@ import java.util.stream.Collectors;
 public record ErrorPattern(String id, String text, String withoutJvmMessage) {
     public static final Pattern ID = Pattern.compile("[0-9a-f]{12}");
 
-    /** With more patterns than this, the quoted text of a {@link #family} is taken for data, and the family for one cause. */
-    public static final int MAX_GROUPS_OF_FAMILY = 20;
-
     private static final int MAX_LINE_LENGTH = 200;
     private static final int MIN_HEX_ID_LENGTH = 6;
     private static final int MAX_CONTEXT_LENGTH = 20;

@@ -13,7 +13,6 @@ import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +67,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         }
         Map<String, Long> moved = queues.stream()
                 .filter(queue -> queue.settings().deadLetterQueue() != null)
-                .collect(Collectors.toMap(QueueStats::name, queue -> MovedDeadLetters.count(queue, node)));
+                .collect(Collectors.toMap(QueueStats::name, queue -> node.countMoved(queue)));
         Set<String> holders = queues.stream()
                 .filter(queue -> moved.getOrDefault(queue.name(), 0L) > 0)
                 .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))

@@ -10,7 +10,6 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ErrorPattern;
@@ -270,7 +269,7 @@ public final class QueueDiagnostics {
     }
 
     private void onChanged(QueueStats queue, long now) {
-        var unusedCount = MovedDeadLetters.count(queue, node); // starts the background count before an operator asks
+        var unusedCount = node.countMoved(queue); // starts the background count before an operator asks
         if (queue.blocked() == 0 && queue.failed() == 0 && !usesTenants(queue)) {
             forget(queue.name());
             return;

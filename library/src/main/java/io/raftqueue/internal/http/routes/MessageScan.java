@@ -6,16 +6,17 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.deadletter.MovedDeadLetters;
+import io.raftqueue.internal.deadletter.ScanPacer;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class MessageScan {
     static final String CURSOR = "cursor";
     static final String SCAN = "scan";
+    static final Duration SLICE = Duration.ofMillis(5);
 
     private static final int DEFAULT_MESSAGES = 20_000;
     private static final int MAX_MESSAGES = 10_000_000;
-    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final Pattern CURSOR_FORMAT = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})");
     private static final long MAX_ID = 999_999_999_999_999_999L;
 
@@ -83,22 +84,22 @@ final class MessageScan {
     }
 
     /** Passes messages to the visitor until it returns false or a bound is reached. */
-    CompletableFuture<Void> run(Call call, ScanThrottle throttle, Predicate<MessageStatus<EncodedMessage>> visitor) {
+    CompletableFuture<Void> run(Call call, ScanPacer pacer, Predicate<MessageStatus<EncodedMessage>> visitor) {
         call.onDisconnect(false, () -> cancelled = true);
         call.onShutdown(() -> cancelled = true);
         call.onAbandon(() -> cancelled = true);
         var done = new CompletableFuture<Void>();
-        schedule(throttle, visitor, done);
+        schedule(pacer, visitor, done);
         return done;
     }
 
     private void schedule(
-            ScanThrottle throttle, Predicate<MessageStatus<EncodedMessage>> visitor, CompletableFuture<Void> done) {
-        var unused = throttle.run(() -> slice(visitor)).whenComplete((more, failure) -> {
+            ScanPacer pacer, Predicate<MessageStatus<EncodedMessage>> visitor, CompletableFuture<Void> done) {
+        var unused = pacer.submit(hasTime -> slice(visitor, hasTime)).whenComplete((more, failure) -> {
             if (failure != null) {
                 done.completeExceptionally(failure);
             } else if (more) {
-                schedule(throttle, visitor, done);
+                schedule(pacer, visitor, done);
             } else {
                 done.complete(null);
             }
@@ -106,14 +107,13 @@ final class MessageScan {
     }
 
     /** Returns whether this request has more to do. */
-    private boolean slice(Predicate<MessageStatus<EncodedMessage>> visitor) {
+    private boolean slice(Predicate<MessageStatus<EncodedMessage>> visitor, BooleanSupplier hasTime) {
         if (cancelled) {
             return false;
         }
         if (!started) {
             start();
         }
-        long sliceEnd = System.nanoTime() + SLICE_NANOS;
         boolean exhausted = node.scan(queue, states, from, message -> {
             long id = message.message().id();
             from = id + 1;
@@ -122,7 +122,7 @@ final class MessageScan {
                 MessageStatus<EncodedMessage> shown = moved == null ? message : moved.view(message);
                 satisfied = (shown != null && !visitor.test(shown)) || scanned == maxMessages;
             }
-            return from < end && !satisfied && System.nanoTime() - sliceEnd < 0;
+            return from < end && !satisfied && hasTime.getAsBoolean();
         });
         if (exhausted) {
             from = end;

@@ -2,10 +2,10 @@ package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.deadletter.MovedDeadLetters;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import org.jspecify.annotations.Nullable;
 
 /** {@link MovedDeadLetters} have the ids of another queue, so a request is about them only if it has {@code ?moved=true}. */

@@ -1,10 +1,14 @@
 package io.raftqueue.internal.http.routes;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.deadletter.ErrorGroups;
+import io.raftqueue.internal.deadletter.MovedDeadLetters;
+import io.raftqueue.internal.deadletter.ScanPacer;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
@@ -13,11 +17,10 @@ import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
-import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -31,7 +34,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes that find messages by id or content, group them by error, and act on a selection of dead letters. */
-record SearchRoutes(InternalNode node, QueueRoutes queues, ScanThrottle throttle) {
+record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
+    private static final int MAX_ERROR_GROUPS = 200;
     private static final Set<MessageState> ALL = Set.of(MessageState.values());
     private static final Set<MessageState> DEAD = Set.of(MessageState.DEAD);
     private static final int MAX_MATCHES = 100;
@@ -128,7 +132,7 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanThrottle throttle
         MessageFilter filter = MessageFilter.of(call.uri());
         var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
         MessageScan scan = scan(call, ALL, MovedParameter.requested(call, node, Operation.BROWSE), timeout);
-        return scan.run(call, throttle, message -> !filter.matches(message) || matches.add(message))
+        return scan.run(call, pacer, message -> !filter.matches(message) || matches.add(message))
                 .thenApply(unused -> finish(
                         matches.out, "]," + JsonText.object(scan::writeProgress).substring(1) + "\n"));
     }
@@ -164,9 +168,20 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanThrottle throttle
                 TimeParameters.timeout(call, "state", MovedParameter.NAME, MessageScan.CURSOR, MessageScan.SCAN);
         var groups = new ErrorGroups();
         MessageScan scan = scan(call, DEAD, MovedParameter.requested(call, node, Operation.BROWSE), timeout);
-        return scan.run(call, throttle, groups::add)
-                .thenApply(unused ->
-                        Response.json(200, withProgress(scan, groups::write)).with("Cache-Control", "no-store"));
+        return scan.run(call, pacer, message -> {
+                    groups.add(message);
+                    return groups.size() < MAX_ERROR_GROUPS;
+                })
+                .thenApply(unused -> Response.json(200, withProgress(scan, json -> writeErrors(json, groups)))
+                        .with("Cache-Control", "no-store"));
+    }
+
+    private static void writeErrors(JsonGenerator json, ErrorGroups groups) throws IOException {
+        JsonText.writeObjects(json, "errors", groups.mostFrequentFirst(), (out, group) -> {
+            for (var field : group.fields().entrySet()) {
+                out.writeObjectField(field.getKey(), field.getValue());
+            }
+        });
     }
 
     /** Safe to repeat: a message that is no longer a dead letter is skipped. */
@@ -195,7 +210,7 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanThrottle throttle
         }
         var ids = new ArrayList<Long>();
         MessageScan scan = scan(call, DEAD, moved, timeout);
-        return scan.run(call, throttle, message -> {
+        return scan.run(call, pacer, message -> {
                     if (filter.matches(message)) {
                         ids.add(message.message().id());
                     }

@@ -14,7 +14,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.MovedDeadLetters;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -133,7 +132,7 @@ class QueueDiagnosticsTest {
     }
 
     private long count(String source) {
-        return MovedDeadLetters.count(node.queueStats(source), node);
+        return node.countMoved(node.queueStats(source));
     }
 
     @ParameterizedTest

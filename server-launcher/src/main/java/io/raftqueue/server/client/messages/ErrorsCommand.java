@@ -1,6 +1,10 @@
 package io.raftqueue.server.client.messages;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.internal.deadletter.ErrorGroup;
+import io.raftqueue.internal.deadletter.ErrorGroups;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
@@ -61,12 +65,13 @@ public final class ErrorsCommand extends SingleQueueCommand {
         String selected = state == null ? "dead" : state;
         ClusterClient client = server.connect();
         String path = ClusterClient.queue(queue) + "/errors?state=" + ClusterClient.encoded(selected);
-        var tally = new ErrorTally();
+        var tally = new ErrorGroups();
         count(new Scan(client, path), tally);
         if (selected.contains("dead") && MovedOption.holder(client, queue, server.output()) != null) {
             count(new Scan(client, path + "&" + MovedOption.PARAMETER), tally);
         }
-        List<ObjectNode> groups = tally.mostFrequentFirst();
+        List<ObjectNode> groups =
+                tally.mostFrequentFirst().stream().map(ErrorsCommand::toJson).toList();
         if (groups.isEmpty()) {
             throw CommandFailure.notFound(
                     state == null
@@ -78,19 +83,28 @@ public final class ErrorsCommand extends SingleQueueCommand {
         long omitted = tally.omitted();
         if (omitted > 0) {
             server.output()
-                    .note(omitted + " more messages have other errors than these " + ErrorTally.MAX_GROUPS + " kinds");
+                    .note(omitted + " more messages have other errors than these " + ErrorGroups.MAX_GROUPS + " kinds");
         }
         return 0;
     }
 
-    private static void count(Scan scan, ErrorTally tally) throws InterruptedException {
+    private static void count(Scan scan, ErrorGroups tally) throws InterruptedException {
         try {
             while (scan.hasNext()) {
-                tally.addPage(scan.get("").json());
+                JsonNode page = scan.get("").json();
+                String holder = page.path("deadLetterQueue").textValue();
+                page.path("errors").forEach(part -> tally.add(ErrorGroup.read(part, holder)));
+                tally.compact();
             }
         } finally {
             scan.clearProgress();
         }
+    }
+
+    private static ObjectNode toJson(ErrorGroup group) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        group.fields().forEach(json::putPOJO);
+        return json;
     }
 
     private void print(List<ObjectNode> groups) {

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.spi;
+package io.raftqueue.internal.deadletter;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -6,6 +6,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.command.Origin;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,25 +25,6 @@ public record MovedDeadLetters(String source, String holder) {
     public static @Nullable MovedDeadLetters of(@Nullable QueueStats source) {
         String holder = source == null ? null : source.settings().deadLetterQueue();
         return source == null || holder == null ? null : new MovedDeadLetters(source.name(), holder);
-    }
-
-    /**
-     * Returns their number for a queue. A move counts at once, and other changes once the node has read the dead-letter queue
-     * again. Never blocks.
-     */
-    public static long count(QueueStats source, InternalNode node) {
-        MovedDeadLetters moved = of(source);
-        if (moved == null) {
-            return 0;
-        }
-        long counted = node.countMoved(moved);
-        if (counted >= 0) {
-            return counted;
-        }
-        QueueStats holder = node.queueStats(moved.holder);
-        return holder == null
-                ? 0
-                : Math.min(holder.depth() + holder.delayed(), Math.max(0, source.setAside() - source.dead()));
     }
 
     /** Returns a message of the dead-letter queue as a dead letter of the source, or null if it is none. */

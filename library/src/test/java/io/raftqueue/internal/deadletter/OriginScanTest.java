@@ -1,4 +1,4 @@
-package io.raftqueue.internal.member;
+package io.raftqueue.internal.deadletter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,10 +7,13 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +22,7 @@ class OriginScanTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
     @AutoClose
-    private final MemberNode node = (MemberNode) TestNodes.temporary();
+    private final InternalNode node = InternalNode.of(TestNodes.temporary());
 
     private final RaftQueue<String> parked = node.queue("parked", PayloadCodec.string());
     private final OriginScan scan;
@@ -44,7 +47,7 @@ class OriginScanTest {
         List<String> sources = List.of("a", "b");
         sources.forEach(scan::addSource);
         return sources.stream()
-                .map(source -> scan.estimate(node.replica.queueStats(source), node.replica.queueStats("parked")))
+                .map(source -> scan.estimate(node.replicatedStats(source), node.replicatedStats("parked")))
                 .toList();
     }
 
@@ -125,13 +128,75 @@ class OriginScanTest {
         assertThat(counts()).startsWith(1L);
     }
 
+    @Test
+    void aRequeuedMessageDoesNotHideTheRemovalOfAnother() {
+        parked.leaseAsync(WAIT).join().reject("no");
+        advance(3);
+        parked.deadLetters().requeue(1L);
+        parked.delete(4);
+        scan.advance(() -> true);
+
+        assertThat(counts()).containsExactly(2L, 1L);
+    }
+
+    @Test
+    void anExactCountFinishesARunningScanAndLeavesNothingToRead() {
+        parked.delete(1);
+        advance(1);
+        assertThat(scan.count("a")).hasValue(1);
+
+        scan.advance(() -> {
+            throw new AssertionError("it has read a message");
+        });
+        assertThat(counts()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void theTotalLeavesOutLeasedMessages() {
+        assertThat(total("a")).isEqualTo(2);
+        var leased = parked.leaseAsync(WAIT).join();
+        assertThat(List.of(total("a"), total("b"))).containsExactly(1L, 2L);
+
+        leased.release();
+        assertThat(total("a")).isEqualTo(2);
+    }
+
+    @Test
+    void theTotalIsExactAmongMoreOriginsThanAreCounted() {
+        node.queue("parked", PayloadCodec.raw())
+                .sendAll(IntStream.range(0, ReplicatedQueueStats.MAX_QUEUES)
+                        .mapToObj(i -> from("other" + i))
+                        .toList());
+        importFrom("a");
+
+        assertThat(scan.count("a")).isEmpty();
+        assertThat(total("a")).isEqualTo(3);
+    }
+
+    @Test
+    void aRecreatedDeadLetterQueueIsCountedAnew() {
+        advance(4);
+        node.deleteQueue("parked").join();
+        List.of("b", "b", "b", "b").forEach(this::importFrom);
+        advance(4);
+
+        assertThat(counts()).containsExactly(0L, 4L);
+    }
+
+    private long total(String source) {
+        return node.queue(source, PayloadCodec.string()).deadLetters().total();
+    }
+
     private void setDeadLetterQueue(String source, String target) {
         node.queue(source, PayloadCodec.string()).changeSettings(Map.of("deadLetterQueue", target));
     }
 
     private void importFrom(String source) {
+        node.queue("parked", PayloadCodec.raw()).send(from(source));
+    }
+
+    static EncodedMessage from(String source) {
         Map<String, String> headers = Map.of(":origin", source + " 1 1 " + source);
-        node.queue("parked", PayloadCodec.raw())
-                .send(new EncodedMessage(0, new byte[1], "text/plain", headers, Instant.EPOCH, null));
+        return new EncodedMessage(0, new byte[1], "text/plain", headers, Instant.EPOCH, null);
     }
 }
