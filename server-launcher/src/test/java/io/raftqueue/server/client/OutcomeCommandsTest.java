@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Outcomes on the command line, also through a proxy that forwards only the plain routes. */
-@Tag("slow")
+@Tag("gate")
 class OutcomeCommandsTest extends ProxiedNodeFixture {
     private void keepOutcomes(boolean plainRoutes) {
         queue.changeSettings(Map.of("keepOutcomes", "1h"));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tenants on the command line. */
-@Tag("slow")
+@Tag("gate")
 class TenantCommandsTest extends ProxiedNodeFixture {
     private static final SendOptions ACME = SendOptions.none().tenant("acme");
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topics on the command line. */
-@Tag("slow")
+@Tag("gate")
 class TopicCommandsTest extends ProxiedNodeFixture {
     private final String billing = name + "-billing";
     private final String emails = name + "-emails";
