@@ -87,6 +87,7 @@
                 <include>io/raftqueue/internal/replica/LoggedLines.class</include>
                 <include>io/raftqueue/released/PublicApi*</include>
                 <include>io/raftqueue/released/RecordedResponses*</include>
+                <include>io/raftqueue/released/Releases*</include>
                 <include>io/raftqueue/benchmark/Load*</include>
                 <include>io/raftqueue/benchmark/InterleavedComparison*</include>
                 <include>io/raftqueue/internal/jgroups/stack/Stacks*</include>
@@ -258,12 +259,12 @@
     </profile>
 
     <profile>
-      <!-- Mutation testing of the pure state and the worker's state machine: .ci/run mutation. Each surviving mutant runs
-           every test that covers it, so only fast tests take part. -->
+      <!-- Mutation testing of the pure state, the worker's state machine and the client's lanes: .ci/run mutation. Each
+           surviving mutant runs every test that covers it, so only fast tests take part. -->
       <id>mutation</id>
       <properties>
         <!-- -Dmutation.classes='*.DeliveryRules*' -Dmutation.threshold=0 tries one class. -->
-        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*</mutation.classes>
+        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*</mutation.classes>
         <mutation.threshold>80</mutation.threshold>
       </properties>
       <build>
@@ -298,6 +299,7 @@
               <targetTests>
                 <test>io.raftqueue.internal.queue.*Test</test>
                 <test>io.raftqueue.internal.node.worker.*Test</test>
+                <test>io.raftqueue.internal.remote.client.*Test</test>
               </targetTests>
               <includedGroups>
                 <group>deterministic</group>

@@ -140,6 +140,12 @@ def kill_all(node, name, payloads, reason):
         node.do(rest(f"POST /queues/{name}/deliveries/{message['receipt']}/reject?reason={reason}"))
 
 
+def lease_one(node, name, options=""):
+    """Leases a message, and returns the beginning of the requests that settle it."""
+    message = node.do(rest(f"POST /queues/{name}/lease?wait=20s&{options}"))["messages"][0]
+    return f"POST /queues/{name}/deliveries/{message['receipt']}/"
+
+
 def fill_level_8(node):
     """Creates the state that level 8 added. Returns the requests that reveal it."""
     do = node.do
@@ -231,6 +237,108 @@ def fill_level_8(node):
         sqs("ReceiveMessage", "runs.fifo", MaxNumberOfMessages=10)]
 
 
+def fill_tenants(node):
+    """Creates tenants with turns, limits and a purge. Returns the requests that reveal them."""
+    do = node.do
+
+    def send(name, tenants):
+        do(rest(f"POST /queues/{name}/messages:batch", {"messages": [
+            {"payload": f"{tenant}{number}", "tenant": tenant} for number, tenant in enumerate(tenants)]}))
+
+    do(rest("PUT /queues/shared", {"lease": "12h", "retryDelay": "0s", "tenantMaxLeased": 2, "tenantMaxMessages": 4}))
+    send("shared", "aaaabbbccdd")
+    do(rest("POST /queues/shared/messages?tenant=b&delay=30d", "delayed"))
+    held = [lease_one(node, "shared") for _ in "abc"]
+    do(rest(held[1] + "reject?reason=no+plan"))
+    do(rest("DELETE /queues/shared/tenants/c"))
+    do(rest("POST /queues/shared/messages", "without a tenant"))
+    do(rest("PUT /queues/metered", {"tenantRateLimit": "1/24h"}))
+    send("metered", "aabb")
+    do(rest("POST /queues/metered/receive"))
+    do(rest("PUT /queues/fair", {"fairReceives": True}))
+    for number, tenant in enumerate("aab"):
+        do(sqs("SendMessage", "fair", MessageBody=f"{tenant}{number}", MessageGroupId=tenant))
+
+    return [
+        rest("POST /queues/shared/messages?tenant=a", "one too many"),
+        rest(held[2] + "nack"),  # its tenant was purged, so it is not delivered again
+        *[rest("POST /queues/shared/lease") for _ in range(7)],
+        rest(held[0] + "ack"), rest("POST /queues/shared/lease"),
+        rest("GET /queues/shared/tenants"),
+        *[rest("POST /queues/metered/receive?max=10") for _ in range(2)],
+        *[sqs("ReceiveMessage", "fair", VisibilityTimeout=40000) for _ in range(3)]]
+
+
+def fill_topics(node):
+    """Creates topics whose subscribers share bodies, filter, drop and block. Returns the requests that reveal them."""
+    do = node.do
+
+    def publish(payload, **headers):
+        return rest("POST /queues/news/messages:batch", {"messages": [{"payload": payload, "headers": headers}]})
+
+    do(rest("PUT /queues/news", {"deduplicationWindow": "7d"}))
+    do(publish("before the first subscription"))
+    do(rest("PUT /queues/news/subscriptions/news-paid", {"filter": {"type": ["paid", "refunded"], "test": {"exists": False}}}))
+    do(publish("unmatched"))
+    do(rest("PUT /queues/news-eu", {"maxMessages": 1}))
+    do(rest("PUT /queues/news/subscriptions/news-eu", {"filter": {"region": {"prefix": "eu-"}}}))
+    do(rest("PUT /queues/news-sample", {"maxMessages": 2}))
+    do(rest("PUT /queues/news/subscriptions/news-sample", {"dropWhenFull": True}))
+    for name in ("news-all", "news-left"):
+        do(rest(f"PUT /queues/news/subscriptions/{name}"))
+    do(publish("for everyone", type="paid", region="eu-west"))
+    do(rest("DELETE /queues/news/subscriptions/news-left"))
+    do(rest("POST /queues/news-all/receive"))
+    do(publish("a test", type="paid", test="yes"))
+    keyed = rest("POST /queues/news/messages?tenant=a&priority=3", "keyed", Idempotency_Key="news-1")
+    do(keyed)
+    do(rest("POST /queues/news/messages?name=n-1&delay=30d", "named"))
+    blocked = publish("blocked", region="eu-north")
+    assert node.ask(blocked)[0] == 429
+
+    return [
+        keyed, blocked, rest("POST /queues/news/messages", "new", Message_Header="type=refunded"),
+        rest("POST /queues/news/messages:cancel?name=n-1"),
+        rest("PUT /queues/endings/subscriptions/news-all"),  # it has leased messages, so it needs a conversion
+        rest("GET /queues/news/subscriptions"),
+        *[rest(f"POST /queues/news{suffix}/receive?max=10") for suffix in ("", "-all", "-paid", "-eu", "-sample", "-left")]]
+
+
+def fill_outcomes(node):
+    """Creates an outcome of each kind, and results of each form. Returns the requests that reveal them."""
+    do = node.do
+    ids = []
+
+    def send(options="", **headers):
+        ids.append(do(rest(f"POST /queues/reports/messages?{options}", "report", **headers))["id"])
+
+    do(rest("PUT /queues/reports-dead", {}))
+    do(rest("PUT /queues/reports", {
+        "keepOutcomes": "7d", "deduplicationWindow": "7d", "lease": "12h", "deadLetterQueue": "reports-dead"}))
+    for number, ack in enumerate([
+            {"result": {"rows": 7}}, None, None, {"resultBase64": "AP8C", "contentType": "image/png"},
+            {"result": "sent on", "contentType": "text/plain", "sends": [{"queue": "reports-dead", "payload": "copy"}]}]):
+        send(Idempotency_Key=f"report-{number}")
+        do(rest(lease_one(node, "reports") + "ack", ack))
+    send()
+    do(rest(lease_one(node, "reports") + "ack", Raftqueue_Outcome="taken"))
+    send()
+    do(rest("POST /queues/reports/receive"))
+    send()
+    do(rest(lease_one(node, "reports") + "reject?reason=no+data"))
+    wait_until(lambda: do(rest("GET /queues/reports"))["dead"] == 0)
+    send("ttl=1ms")
+    wait_until(lambda: do(rest("GET /queues/reports"))["expired"] == 1)
+    send("name=r-1")
+    send("name=r-1&delay=30d")
+    send()
+    pending = lease_one(node, "reports")
+
+    lookups = [rest(f"GET /queues/reports/messages/{each}/outcome") for each in ids]
+    return [*lookups, rest("GET /queues/reports/messages:outcome?key=report-0"),
+            rest(pending + "ack", {"result": "late"}), lookups[-1]]
+
+
 def fill(node):
     """Creates every kind of state. Returns the requests that settle, or settled, its deliveries, and that continue its work."""
     do = node.do
@@ -239,8 +347,7 @@ def fill(node):
         return do(rest(f"POST /queues/{name}/messages?{options}", payload))["id"]
 
     def lease(name, options=""):
-        message = do(rest(f"POST /queues/{name}/lease?wait=20s&{options}"))["messages"][0]
-        return f"POST /queues/{name}/deliveries/{message['receipt']}/"
+        return lease_one(node, name, options)
 
     # Priorities and names, the gaps that they leave, and a named consumer
     do(rest("PUT /queues/jobs", {
@@ -310,7 +417,8 @@ def fill(node):
     do(sqs("SendMessage", "steps.fifo", MessageBody="b1", MessageGroupId="b"))
     do(sqs("SetQueueAttributes", "steps.fifo", Attributes={"DelaySeconds": "900"}))
     do(sqs("SendMessage", "steps.fifo", MessageBody="c1", MessageGroupId="c"))
-    return [acked, rest(held + "ack"), sqs("DeleteMessage", "events", ReceiptHandle=handle), *fill_level_8(node)]
+    return [acked, rest(held + "ack"), sqs("DeleteMessage", "events", ReceiptHandle=handle),
+            *fill_level_8(node), *fill_tenants(node), *fill_topics(node), *fill_outcomes(node)]
 
 
 def listings(queues):
@@ -319,7 +427,9 @@ def listings(queues):
         requests += [rest(f"GET /queues/{name}/messages?limit=100&payload=exact{state}") for state in ("", "&state=dead")]
     for name in ("events", "steps.fifo"):
         requests += [sqs("GetQueueAttributes", name, AttributeNames=["All"]), sqs("ListQueueTags", name)]
-    return requests + [rest("GET /queues/reminders/messages:find?name=r-17")]
+    return requests + [
+        rest("GET /queues/reminders/messages:find?name=r-17"),
+        rest("GET /queues/shared/tenants"), rest("GET /queues/news/subscriptions")]
 
 
 def checks(queues, settlements):
@@ -393,6 +503,24 @@ def record_directories(prefix="", *options):
     return queues, checks(queues, settlements)
 
 
+def record_compacted(requests):
+    """Records a copy of the snapshot's directory whose first segment is deleted, so that only compacted files have its bodies."""
+    shutil.copytree("snapshot", "compacted")
+    first = min(Path("compacted").glob("log-*.seg"))
+    with running("compacted", FUTURE_DAYS) as node:
+        for _ in range(first.stat().st_size // 1_000_000 + 2):
+            node.do(rest("POST /queues/filler/messages", "x" * 1_000_000))
+        node.do(rest("DELETE /queues/filler/messages"))
+
+        def is_compacted():
+            node.do(rest("POST /snapshot"))
+            return not first.exists()
+
+        wait_until(is_compacted)
+    archive("compacted")
+    record("compacted", requests, ["compacted", shutil.copytree("compacted", "compacted-copy")])
+
+
 def record_running_redrive():
     """Stops a node during a redrive. Its snapshot has the first steps, and its log some more."""
     with running("redrive", FUTURE_DAYS) as node:
@@ -427,6 +555,7 @@ with tempfile.TemporaryDirectory() as temporary:
     record("import", listings(queues + ["orders.dead"]), ["imported1", "imported2"],
            lambda node, days: queue("import", "--settings", node.server, days=days, input=export))
 
+    record_compacted(requests)
     record_directories("jgroups-raft-", "-engine=jgroups-raft")
     record_directories("own-stack-", f"-jgroups-stack={OUT}-stack.xml")
     record_running_redrive()

@@ -159,7 +159,7 @@ public final class PublicApi {
                         + signature(method));
             }
             if (method.getDefaultValue() != null) {
-                lines.add(typeName + " " + method.getName() + " defaults to \"" + method.getDefaultValue() + "\"");
+                lines.add(typeName + " " + method.getName() + " defaults to \"" + text(method.getDefaultValue()) + "\"");
             } else if (type.isInterface() && Modifier.isAbstract(method.getModifiers())) {
                 lines.add(typeName + ABSTRACT_METHOD + signature(method));
             }
@@ -183,5 +183,9 @@ public final class PublicApi {
 
     private static String types(Class<?>[] types) {
         return Arrays.stream(types).map(Class::getName).collect(Collectors.joining(", "));
+    }
+
+    private static String text(Object value) {
+        return value instanceof Object[] array ? List.of(array).toString() : value.toString();
     }
 }

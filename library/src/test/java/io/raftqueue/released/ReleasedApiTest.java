@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** A program written against a release still compiles and runs. */
 @Tag("deterministic")
@@ -29,12 +28,8 @@ class ReleasedApiTest {
         }
     }
 
-    static List<String> releases() {
-        return List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7", "2b8e069f");
-    }
-
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("363b94c")
     void releasedApiStillExists(String release) throws Exception {
         SortedSet<String> missing = PublicApi.missing(recorded(release), PublicApi.ofModule(RaftQueue.class));
         missing.removeAll(REMOVED);
@@ -45,7 +40,7 @@ class ReleasedApiTest {
 
     /** Applications implement the interfaces in their tests. */
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("363b94c")
     void releasedInterfacesGainNoAbstractMethod(String release) throws Exception {
         assertThat(PublicApi.newAbstractMethods(recorded(release), PublicApi.ofModule(RaftQueue.class)))
                 .as("abstract methods added since release %s: make them default methods", release)
@@ -54,7 +49,7 @@ class ReleasedApiTest {
 
     /** A record pattern names every component, so it stops compiling when one is added. Pinned from 740f17c7 on. */
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("363b94c")
     void releasedRecordsKeepTheirComponents(String release) throws Exception {
         assertThat(PublicApi.changedRecords(recorded(release), PublicApi.ofModule(RaftQueue.class)))
                 .as("records of release %s that changed: offer the new value by name or through a view", release)

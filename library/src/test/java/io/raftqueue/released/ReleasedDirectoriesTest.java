@@ -31,12 +31,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -191,64 +193,75 @@ class ReleasedDirectoriesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"740f17c7-log", "740f17c7-snapshot"})
-    void theFourthRelease(String recorded) throws Exception {
-        try (RaftNode node = open(recorded)) {
-            assertResponses("740f17c7-directory-responses.jsonl", node);
+    @ReleasesSince("740f17c7")
+    void aLog(String release) throws Exception {
+        try (RaftNode node = open(release + "-log")) {
+            assertResponses(release + "-directory-responses.jsonl", node);
         }
     }
 
-    @Test
-    void aBackupOfTheFourthRelease() throws Exception {
-        try (InputStream backup = resource("740f17c7.backup")) {
+    @ParameterizedTest
+    @ReleasesSince("740f17c7")
+    void aSnapshot(String release) throws Exception {
+        try (RaftNode node = open(release + "-snapshot")) {
+            assertResponses(release + "-directory-responses.jsonl", node);
+        }
+    }
+
+    @ParameterizedTest
+    @ReleasesSince("740f17c7")
+    void aBackup(String release) throws Exception {
+        try (InputStream backup = resource(release + ".backup")) {
             NodeDirectory.at(directory).restore(backup);
         }
         try (RaftNode node = start()) {
-            assertResponses("740f17c7-backup-responses.jsonl", node);
+            assertResponses(release + "-backup-responses.jsonl", node);
         }
     }
 
+    /** The segment that had the payloads, error texts and results is deleted, so they are read from compacted files. */
     @ParameterizedTest
-    @ValueSource(strings = {"2b8e069f-log", "2b8e069f-snapshot"})
-    void theFifthRelease(String recorded) throws Exception {
-        try (RaftNode node = open(recorded)) {
-            assertResponses("2b8e069f-directory-responses.jsonl", node);
+    @ReleasesSince("c93a9305")
+    void compactedFiles(String release) throws Exception {
+        try (RaftNode node = open(release + "-compacted")) {
+            assertThat(directory)
+                    .isDirectoryContaining("glob:**carried-*.seg")
+                    .isDirectoryNotContaining("glob:**log-000000000001.seg");
+            assertResponses(release + "-compacted-responses.jsonl", node);
         }
     }
 
-    /** The directory has format 3. It remembers its engine, so the option may be left out. */
+    static Stream<Arguments> directoriesOnJGroups() {
+        return Releases.since("2b8e069f").stream()
+                .flatMap(release -> Stream.of(Arguments.of(release, "log"), Arguments.of(release, "snapshot")));
+    }
+
+    /** The directory has format 3. It remembers its engine, so the case with a snapshot leaves the option out. */
     @ParameterizedTest
-    @CsvSource({"2b8e069f-jgroups-raft-log, true", "2b8e069f-jgroups-raft-snapshot, false"})
-    void theFifthReleaseOnTheShippedStack(String recorded, boolean namesEngine) throws Exception {
-        RaftNodeBuilder builder = RaftNode.builder();
-        try (RaftNode node = open(recorded, namesEngine ? builder.engine(Engine.JGROUPS_RAFT) : builder)) {
-            assertResponses("2b8e069f-jgroups-raft-directory-responses.jsonl", node);
+    @MethodSource("directoriesOnJGroups")
+    void aDirectoryOnTheShippedStack(String release, String kind) throws Exception {
+        RaftNodeBuilder builder =
+                kind.equals("log") ? RaftNode.builder().engine(Engine.JGROUPS_RAFT) : RaftNode.builder();
+        try (RaftNode node = open(release + "-jgroups-raft-" + kind, builder)) {
+            assertResponses(release + "-jgroups-raft-directory-responses.jsonl", node);
         }
     }
 
     /** The directory has format 4. */
     @ParameterizedTest
-    @ValueSource(strings = {"2b8e069f-own-stack-log", "2b8e069f-own-stack-snapshot"})
-    void theFifthReleaseOnAnOwnStack(String recorded) throws Exception {
-        try (RaftNode node = open(recorded, RaftNode.builder().jgroupsStack("released/2b8e069f-stack.xml"))) {
-            assertResponses("2b8e069f-own-stack-directory-responses.jsonl", node);
-        }
-    }
-
-    @Test
-    void aBackupOfTheFifthRelease() throws Exception {
-        try (InputStream backup = resource("2b8e069f.backup")) {
-            NodeDirectory.at(directory).restore(backup);
-        }
-        try (RaftNode node = start()) {
-            assertResponses("2b8e069f-backup-responses.jsonl", node);
+    @MethodSource("directoriesOnJGroups")
+    void aDirectoryOnAnOwnStack(String release, String kind) throws Exception {
+        RaftNodeBuilder builder = RaftNode.builder().jgroupsStack("released/" + release + "-stack.xml");
+        try (RaftNode node = open(release + "-own-stack-" + kind, builder)) {
+            assertResponses(release + "-own-stack-directory-responses.jsonl", node);
         }
     }
 
     /** The node was stopped while it moved 200 dead letters. The snapshot has the first steps, and the log some more. */
-    @Test
-    void aRunningRedriveOfTheFifthReleaseContinuesToItsEnd() throws Exception {
-        try (RaftNode node = open("2b8e069f-redrive")) {
+    @ParameterizedTest
+    @ReleasesSince("2b8e069f")
+    void aRunningRedriveContinuesToItsEnd(String release) throws Exception {
+        try (RaftNode node = open(release + "-redrive")) {
             DeadLetters<Integer> dead = node.queue("orders", Integer.class).deadLetters();
 
             await().atMost(Duration.ofMinutes(1))

@@ -6,6 +6,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.released.Releases;
 import io.raftqueue.testing.TestCluster;
 import java.io.IOException;
 import java.net.URL;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("benchmark")
 class BesideReleaseIT {
-    private static final String RELEASE = System.getProperty("benchmark.release", "2b8e069f");
+    private static final String RELEASE = System.getProperty("benchmark.release", Releases.newest());
     private static final int[] WINDOWS = {1, 256};
 
     @RegisterExtension

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows a queue and its dead-letter queue through an upgrade from 0.3.0. The stages share a cluster to save time. */
-@Tag("compatibility")
+@Tag("slow")
 @ExtendWith(SoftAssertionsExtension.class)
 class DeadLetterUpgradeIT {
     private static final String RELEASE = "740f17c7";

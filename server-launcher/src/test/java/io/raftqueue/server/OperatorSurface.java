@@ -141,7 +141,35 @@ final class OperatorSurface {
             "GET /queues/parcels/errors?moved=true",
             "GET /queues/parcels/messages:search?text=none&moved=true",
             "POST /queues/parcels/dead-letters:delete?all=true&moved=true",
-            "GET /queues/runs");
+            "GET /queues/runs",
+            "PUT /queues/shared {\"tenantMaxLeased\":1,\"tenantRateLimit\":\"1000/s\",\"tenantMaxMessages\":2}",
+            "POST /queues/shared/messages?tenant=acme first",
+            "POST /queues/shared/messages:batch {\"messages\":[{\"payload\":2,\"tenant\":\"acme\"}]}",
+            "POST /queues/shared/messages?tenant=acme third",
+            "POST /queues/shared/lease?lease=1h",
+            "GET /queues/shared/tenants?limit=10",
+            "GET /queues/shared/messages:search?tenant=acme",
+            "GET /queues/shared",
+            "DELETE /queues/shared/tenants/acme",
+            "PUT /queues/news/subscriptions/billing",
+            "PUT /queues/news/subscriptions/billing {\"filter\":{\"type\":[\"paid\"]},\"dropWhenFull\":true}",
+            "POST /queues/news/messages unmatched",
+            "GET /queues/news/subscriptions",
+            "GET /queues/news/subscriptions/billing",
+            "GET /queues/news",
+            "DELETE /queues/news/subscriptions/billing",
+            "PUT /queues/shared/subscriptions/billing",
+            "POST /queues/shared/subscriptions:convert {\"subscriptions\":[{\"queue\":\"billing\"}]}",
+            "PUT /queues/reports {\"keepOutcomes\":\"1h\"}",
+            "POST /queues/reports/messages:batch {\"messages\":[{\"payload\":1,\"key\":\"R-1\"}]}",
+            "POST /queues/reports/lease?lease=1h",
+            "POST /queues/reports/deliveries/{receipt}/ack {\"result\":{\"rows\":7}}",
+            "GET /queues/reports/messages:outcome?key=R-1&wait=1s",
+            "POST /queues/reports/messages second",
+            "POST /queues/reports/lease?lease=1h",
+            "POST /queues/reports/deliveries/{receipt}/reject?reason=broken",
+            "GET /queues/reports/messages/{id}/outcome",
+            "GET /queues/reports");
 
     /** Run in this order against that node, with their output in a pipe. Append new commands at the end. */
     private static final List<String> COMMANDS = List.of(
@@ -178,7 +206,22 @@ final class OperatorSurface {
             "redrive tasks --to=held --rate=100",
             "redrive tasks --list",
             "redrive tasks --cancel={id}",
-            "redrive tasks --detach");
+            "redrive tasks --detach",
+            "set plans tenantMaxLeased=1 tenantRateLimit=1000/s tenantMaxMessages=1 fairReceives=true",
+            "send plans first --tenant=acme",
+            "tenants plans --max=10",
+            "search plans --tenant=acme",
+            "purge plans --tenant=acme --yes",
+            "subscribe events audit --filter=type=paid,refunded --drop-when-full",
+            "subscriptions events",
+            "unsubscribe events audit --yes",
+            "set answers keepOutcomes=1h",
+            "send answers question --key=Q-1",
+            "outcome answers {id}",
+            "work answers --until-empty --result -- cat",
+            "outcome answers --key=Q-1",
+            "send answers question --key=Q-1 --wait --json",
+            "outcome answers --key=none");
 
     /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
     private static final Map<String, String> INVALID_VALUES = Map.ofEntries(
@@ -310,6 +353,7 @@ final class OperatorSurface {
             runToExit("status " + http, Map.of());
             responses();
             outputs();
+            metrics(send("GET", "/metrics", "").body()); // those of topics and outcomes exist only now
             lines.add("exit code " + node.terminate() + " after SIGTERM");
         }
         runToExit("log verify data", Map.of());

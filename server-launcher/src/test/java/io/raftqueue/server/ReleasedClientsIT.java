@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.Message;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -14,9 +16,11 @@ import io.raftqueue.RateLimit;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.released.ReleasesSince;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,10 +29,8 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Java client and the commands of each release with a client work against a cluster of this build, through a follower. */
 @Tag("compatibility")
@@ -47,7 +49,7 @@ class ReleasedClientsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2d4fa509", "740f17c7", "2b8e069f"})
+    @ReleasesSince(value = "2d4fa509", live = true)
     void itsJavaClientSendsLeasesAndRunsAWorker(String release) throws Exception {
         start(release);
         NodeProcess client =
@@ -68,14 +70,11 @@ class ReleasedClientsIT {
                         "size 0");
     }
 
-    @Test
-    void javaClientAndCommandsOfTheFourthReleaseUseLevel7() throws Exception {
-        start("740f17c7");
-        NodeProcess client =
-                processes.start(cluster.httpAddress(follower), Launch.plain().running(Level7Program.class, jar));
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out()).startsWith("library " + jar);
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
+    @ParameterizedTest
+    @ReleasesSince(value = "740f17c7", live = true)
+    void itsJavaClientAndCommandsUseLevel7(String release) throws Exception {
+        start(release);
+        assertPrints(Level7Program.class, Level7Program.EXPECTED);
 
         // The program has left message 1 leased, and messages 2 and 3 as dead letters.
         assertThat(printed("consumers repairs")).contains("\"leased\":1");
@@ -95,14 +94,11 @@ class ReleasedClientsIT {
         assertThat(cluster.node(follower).get("/queues/repairs").body()).contains("\"delayed\":0,\"dead\":0");
     }
 
-    @Test
-    void javaClientAndCommandsOfTheFifthReleaseUseLevel8() throws Exception {
-        start("2b8e069f");
-        NodeProcess client =
-                processes.start(cluster.httpAddress(follower), Launch.plain().running(Level8Program.class, jar));
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out()).startsWith("library " + jar);
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level8Program.EXPECTED);
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void itsJavaClientAndCommandsUseLevel8(String release) throws Exception {
+        start(release);
+        assertPrints(Level8Program.class, Level8Program.EXPECTED);
 
         // The program has left the dead letter "c".
         succeeds("set steps timeToLive=3h --extend-waiting");
@@ -112,7 +108,24 @@ class ReleasedClientsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2d4fa509", "740f17c7", "2b8e069f"})
+    @ReleasesSince(value = "c93a9305", live = true)
+    void itsJavaClientAndCommandsUseLevel9(String release) throws Exception {
+        start(release);
+        assertPrints(Level9Program.class, Level9Program.EXPECTED);
+
+        succeeds("subscribe news audit --filter=type=paid");
+        succeeds("send news hello --tenant=acme --header=type=paid");
+        assertThat(printed("subscriptions news")).contains("audit", "billing");
+        assertThat(printed("tenants audit")).contains("\"name\":\"acme\",\"ready\":1");
+        assertThat(succeeds("purge audit --tenant=acme --yes")).containsExactly("{\"purged\":1}");
+        succeeds("unsubscribe news audit --yes");
+        succeeds("send reports echo --key=R-2");
+        succeeds("work reports --until-empty --result -- cat");
+        assertThat(succeeds("outcome reports --key=R-2 --result")).containsExactly("echo");
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "2d4fa509", live = true)
     void itsCommandsMoveMessagesAndInspectTheCluster(String release) throws Exception {
         start(release);
         succeeds("send orders first --key=A-1");
@@ -145,6 +158,14 @@ class ReleasedClientsIT {
         assertThat(run("receive orders").awaitExit()).as("an empty queue").isEqualTo(3);
     }
 
+    private void assertPrints(Class<?> program, List<String> expected) throws InterruptedException {
+        NodeProcess client =
+                processes.start(cluster.httpAddress(follower), Launch.plain().running(program, jar));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out()).startsWith("library " + jar);
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(expected);
+    }
+
     private List<String> succeeds(String command) throws InterruptedException {
         NodeProcess process = run(command);
         assertThat(process.awaitExit()).as(process::toString).isZero();
@@ -161,6 +182,81 @@ class ReleasedClientsIT {
 
     private Launch launch() {
         return Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower)));
+    }
+
+    /** Uses what release c93a9305 added to the client, and no newer API. */
+    static final class Level9Program {
+        static final List<String> EXPECTED = List.of(
+                "tenant refused",
+                "largest a 3",
+                "turns [a1, b1]",
+                "purged 2",
+                "subscriber refused",
+                "subscription [type=paid] 1 1",
+                "forwarded paid",
+                "outcome DONE 7 rows",
+                "outcome DEAD no data");
+
+        private Level9Program() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()));
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to("http://" + args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                useTenants(client.queue("shared", PayloadCodec.string()));
+                useTopic(client.queue("news", PayloadCodec.string()), client.queue("billing", PayloadCodec.string()));
+                useOutcomes(client.queue("reports", PayloadCodec.string()));
+            }
+        }
+
+        private static void useTenants(RaftQueue<String> shared) throws InterruptedException {
+            shared.changeSettings(Map.of("tenantMaxMessages", "3"));
+            shared.sendAll(
+                    List.of("a1", "a2", "a3", "b1"), job -> SendOptions.none().tenant(job.substring(0, 1)));
+            try {
+                shared.send("a4", SendOptions.none().tenant("a"));
+            } catch (QueueFullException expected) {
+                System.out.println("tenant refused");
+            }
+            shared.tenants(1).forEach(tenant -> System.out.println("largest " + tenant.name() + " " + tenant.ready()));
+            System.out.println("turns " + List.of(shared.take(), shared.take()));
+            System.out.println("purged " + shared.purgeTenant("a"));
+        }
+
+        private static void useTopic(RaftQueue<String> news, RaftQueue<String> billing) throws InterruptedException {
+            billing.changeSettings(Map.of("maxMessages", "1"));
+            news.addSubscription(Subscription.of(billing.name()).where("type", "paid"));
+            SendOptions paid = SendOptions.none().header("type", "paid");
+            news.send("unmatched");
+            news.send("paid", paid);
+            try {
+                news.send("one too many", paid);
+            } catch (QueueFullException expected) {
+                System.out.println("subscriber refused");
+            }
+            var status = news.subscriptions().get(0);
+            System.out.printf(
+                    "subscription %s %s %s%n", status.subscription().filter(), status.forwarded(), status.refused());
+            System.out.println("forwarded " + billing.take());
+        }
+
+        private static void useOutcomes(RaftQueue<String> reports) throws Exception {
+            reports.changeSettings(Map.of("keepOutcomes", "1h"));
+            var awaited = reports.outcomeAsync(reports.send("good"), Duration.ofMinutes(1));
+            Delivery<String> good = reports.lease();
+            good.setResult("7 rows");
+            good.ack();
+            MessageOutcome done = awaited.get();
+            System.out.println("outcome " + done.state() + " " + done.result(String.class));
+
+            reports.send("bad", SendOptions.none().key("R-1"));
+            reports.lease().reject("no data");
+            MessageOutcome dead = reports.outcomeByKey("R-1");
+            System.out.println("outcome " + dead.state() + " " + dead.error());
+        }
     }
 
     /** Uses what release 2b8e069f added to the client, and no newer API. */
@@ -231,7 +327,11 @@ class ReleasedClientsIT {
                         .maxLeased(9)
                         .deadLetterQueue("jobs-dead")
                         .maxMessageBytes(99));
-                QueueSettings settings = client.queues().get(0).settings();
+                QueueSettings settings = client.queues().stream()
+                        .filter(queue -> queue.name().equals("jobs"))
+                        .findFirst()
+                        .orElseThrow()
+                        .settings();
                 System.out.printf(
                         "settings %s/%s %s %s %s%n",
                         settings.rateLimit().messages(),

@@ -10,8 +10,11 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.released.Releases;
+import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.server.ReleasedClientsIT.Level7Program;
 import io.raftqueue.server.ReleasedClientsIT.Level8Program;
+import io.raftqueue.server.ReleasedClientsIT.Level9Program;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,10 +28,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** The commands and nodes of this build work with a node of each release. */
+/**
+ * The commands and nodes of this build work with a node of each release. The cases for one intermediate release
+ * are tagged "slow", because the gate builds only the oldest and the newest jar.
+ */
 @Tag("compatibility")
 class ReleasedNodesIT {
     @RegisterExtension
@@ -64,7 +68,7 @@ class ReleasedNodesIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"97e8cd0", "2d4fa509", "740f17c7", "2b8e069f"})
+    @ReleasesSince(value = "97e8cd0", live = true)
     void commandsMoveMessages(String release) throws Exception {
         start(release);
         assertThat(succeeds("send", "orders", "1", "--key=A-1", "--group=c1", "--header=from=shop", "--ttl=1h"))
@@ -92,6 +96,7 @@ class ReleasedNodesIT {
 
     /** The server would reject the whole request, with the commands of other callers in it, on every retry. */
     @Test
+    @Tag("slow")
     void clientDoesNotSendRepairsToAReleaseWithoutThem() throws Exception {
         start("2d4fa509");
         try (RaftQueueClient client =
@@ -114,6 +119,7 @@ class ReleasedNodesIT {
 
     /** The client does not know the server's release yet, and the refusal must not wait for the deadline. */
     @Test
+    @Tag("slow")
     void priorityInTheFirstCallIsRefusedWithoutBlockingOthers() throws Exception {
         start("2d4fa509");
         try (RaftQueueClient client =
@@ -144,6 +150,7 @@ class ReleasedNodesIT {
 
     /** Level 7 must stay off while a node of the third release is a member, or that node would stop or diverge. */
     @Test
+    @Tag("slow")
     void level7StartsWhenTheLastNodeIsUpgraded() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         NodeProcess current = cluster.start(0);
@@ -186,6 +193,7 @@ class ReleasedNodesIT {
      * client, and applies the same commands of level 7 as the new nodes.
      */
     @Test
+    @Tag("slow")
     void nodeOfTheFourthReleaseAgreesOnLevel7() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
@@ -194,46 +202,54 @@ class ReleasedNodesIT {
         cluster.start(2, ReleasedJars.of("740f17c7"));
         cluster.awaitFormed();
 
-        NodeProcess client =
-                processes.start(cluster.httpAddress(2), Launch.plain().running(Level7Program.class));
-
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
+        assertPrints(Level7Program.class, cluster.httpAddress(2), Level7Program.EXPECTED);
         // Only level 8 ignores this header when it compares a retry. An import can bring it into an older cluster.
         http = cluster.httpAddress(0);
         succeeds("send", "traced", "1", "--key=A-1", "--header=" + ReservedHeaders.REQUEST_TRACE + "=Root=1");
         awaitEqualHashes(cluster);
     }
 
-    /** The old node joins a cluster with data, serves this build's client, and applies the same commands of level 8. */
-    @Test
-    void nodeOfTheFifthReleaseJoinsAndAgreesOnLevel8() throws Exception {
+    /** The old node joins a cluster with data, serves this build's client, and applies the same commands of its level. */
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void releasedNodeJoinsAndAgreesOnItsLevel(String release) throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
-        cluster.start(1, ReleasedJars.of("2b8e069f")); // without an old member, the first send writes level 9
+        cluster.start(1, ReleasedJars.of(release)); // without an old member, the first send writes the newest level
         awaitVoters(cluster.node(0), 2);
         assertThat(cluster.send(0, "in the snapshot").status()).isLessThan(300);
         assertThat(cluster.node(0).post("/snapshot", "").status()).isLessThan(300);
         assertThat(cluster.send(0, "in the log").status()).isLessThan(300);
 
-        cluster.start(2, ReleasedJars.of("2b8e069f"));
+        cluster.start(2, ReleasedJars.of(release));
         cluster.awaitFormed();
 
         assertThat(cluster.drain(2)).containsExactly("in the snapshot", "in the log");
-        NodeProcess client =
-                processes.start(cluster.httpAddress(2), Launch.plain().running(Level8Program.class));
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level8Program.EXPECTED);
+        assertPrints(Level7Program.class, cluster.httpAddress(2), Level7Program.EXPECTED);
+        assertPrints(Level8Program.class, cluster.httpAddress(2), Level8Program.EXPECTED);
+        if (Releases.since("c93a9305").contains(release)) {
+            assertPrints(Level9Program.class, cluster.httpAddress(2), Level9Program.EXPECTED);
+        }
         awaitEqualHashes(cluster);
     }
 
     /** An operator upgrades a node, which has lost its disk, before the others. Its command line stays the same. */
     @ParameterizedTest
-    @CsvSource({"740f17c7,", "2b8e069f,", "2b8e069f, jgroups-raft"})
-    void wipedNodeOfThisBuildRejoinsAClusterOfARelease(String release, String engine) throws Exception {
+    @ReleasesSince(value = "740f17c7", live = true)
+    void wipedNodeOfThisBuildRejoinsAClusterOfARelease(String release) throws Exception {
+        assertWipedNodeRejoins(release, Map.of());
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void wipedNodeRejoinsOnTheShippedJGroupsStack(String release) throws Exception {
+        assertWipedNodeRejoins(release, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
+    }
+
+    private void assertWipedNodeRejoins(String release, Map<String, String> environment) throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
-            cluster.environment(node, engine == null ? Map.of() : Map.of("RAFTQUEUE_ENGINE", engine));
+            cluster.environment(node, environment);
             cluster.start(node, ReleasedJars.of(release));
         }
         cluster.awaitFormed();
@@ -250,6 +266,12 @@ class ReleasedNodesIT {
         assertThat(cluster.node(1).terminate()).isZero();
         cluster.awaitFormed();
         assertThat(cluster.drain(2)).containsExactly("before", "after");
+    }
+
+    private void assertPrints(Class<?> program, String server, List<String> expected) throws InterruptedException {
+        NodeProcess client = processes.start(server, Launch.plain().running(program));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(expected);
     }
 
     private static void awaitVoters(NodeProcess node, int voters) {

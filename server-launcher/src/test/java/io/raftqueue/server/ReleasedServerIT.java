@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.released.RecordedResponses;
+import io.raftqueue.released.Releases;
+import io.raftqueue.released.ReleasesSince;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -18,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that scripts, dashboards and clients written for an earlier release still work with this build. */
 @Tag("compatibility")
@@ -41,7 +42,7 @@ class ReleasedServerIT {
     void releasedSurfaceIsStillSupported() throws Exception {
         SortedSet<String> now = OperatorSurface.of(processes.directory());
         SortedSet<String> missing = new TreeSet<>();
-        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7", "2b8e069f")) {
+        for (String release : Releases.all()) {
             List<String> recorded = Files.readAllLines(RECORDED.resolve(release + "-server.txt"));
             Set<String> supportedSince = newlySupported(statuses(recorded), statuses(now));
             for (String line : recorded) {
@@ -69,7 +70,7 @@ class ReleasedServerIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"740f17c7", "2b8e069f"})
+    @ReleasesSince("740f17c7")
     void anExportWithSettingsImportsAsItDidInItsRelease(String release) throws Exception {
         nodeAfter("import --settings", release + "-export.jsonl");
 

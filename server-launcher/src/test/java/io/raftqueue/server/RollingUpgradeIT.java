@@ -9,6 +9,8 @@ import io.raftqueue.Delivery;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
+import io.raftqueue.released.Releases;
+import io.raftqueue.released.ReleasesSince;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +23,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Upgrades the nodes of a released jar to this build one at a time, while clients of every node send, take and
@@ -33,27 +34,21 @@ class RollingUpgradeIT {
     final Processes processes = new Processes();
 
     @ParameterizedTest
-    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509", "740f17c7"})
+    @ReleasesSince(value = "363b94c", live = true)
     void nothingIsLostAndAllNodesServe(String release) throws Exception {
         var cluster = new ThreeNodeCluster(processes);
-        upgrade(processes, cluster, release, false);
+        upgrade(processes, cluster, release, Releases.since("2b8e069f").contains(release));
         assertNoWarnings(cluster);
     }
 
-    @Test
-    void aClusterOfTheFifthReleaseUpgrades() throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        upgrade(processes, cluster, "2b8e069f", true);
-        assertNoWarnings(cluster);
-    }
-
-    @Test
-    void aClusterOnTheShippedJGroupsStackUpgrades() throws Exception {
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void aClusterOnTheShippedJGroupsStackUpgrades(String release) throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             cluster.environment(node, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
         }
-        upgrade(processes, cluster, "2b8e069f", true);
+        upgrade(processes, cluster, release, true);
         assertNoWarnings(cluster);
         assertThat(cluster.node(0).stat("engine")).isEqualTo("jgroups-raft");
     }
@@ -102,6 +97,7 @@ class RollingUpgradeIT {
     }
 
     @Test
+    @Tag("slow")
     void workersKeepTheOrderAndLeaseRunsOnlyAfterTheUpgrade() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {

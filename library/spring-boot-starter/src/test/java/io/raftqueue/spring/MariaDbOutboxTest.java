@@ -1,9 +1,11 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.spring.MySqlServer.Product;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 
 /** MariaDB through its own driver. The overrides put a short selection into the gate. */
 class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
@@ -68,11 +70,12 @@ class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
     }
 
     /** The statements recreate the table that the release created and filled on MariaDB. */
-    @Test
+    @ParameterizedTest
+    @ReleasesSince("2b8e069f")
     @Tag("gate")
-    void rowsThatAReleaseLeftInItsOutboxAreRelayed() throws Exception {
-        ReleasedStarterTest.recorded("2b8e069f", "outbox-mariadb.sql").forEach(jdbc::execute);
+    void rowsThatAReleaseLeftInItsOutboxAreRelayed(String release) throws Exception {
+        ReleasedStarterTest.recorded(release, "outbox-mariadb.sql").forEach(jdbc::execute);
 
-        ReleasedStarterTest.assertRecordedRowsAreRelayed(applications, dataSource);
+        ReleasedStarterTest.assertRecordedRowsAreRelayed(release, applications, dataSource);
     }
 }

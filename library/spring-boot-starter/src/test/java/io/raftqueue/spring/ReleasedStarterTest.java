@@ -11,8 +11,11 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RateLimit;
+import io.raftqueue.TenantStatus;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
+import io.raftqueue.released.Releases;
+import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,11 +32,9 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** An application written for the starter of a release keeps its code, its properties, its outbox and its jobs. */
@@ -50,16 +51,12 @@ class ReleasedStarterTest {
     @RegisterExtension
     final Applications applications = new Applications();
 
-    static List<String> releases() {
-        return List.of("740f17c7", "2b8e069f");
-    }
-
     static List<String> recorded(String release, String name) throws IOException {
         return Files.readAllLines(RECORDED.resolve(release + "-" + name));
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("740f17c7")
     void releasedApiIsUnchanged(String release) throws Exception {
         List<String> released = recorded(release, "starter-api.txt");
         SortedSet<String> current = PublicApi.ofModule(QueueTemplate.class);
@@ -76,13 +73,13 @@ class ReleasedStarterTest {
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("740f17c7")
     void releasedPropertiesKeepTheirTypesAndDefaults(String release) throws IOException {
         assertThat(StarterRecorder.properties()).containsAll(recorded(release, "starter-properties.txt"));
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("740f17c7")
     void releasedQueuePropertiesSetTheSameValues(String release) throws IOException {
         List<String> properties = new ArrayList<>(recorded(release, "starter-queues.properties"));
         properties.add(Applications.TEMPORARY);
@@ -116,22 +113,34 @@ class ReleasedStarterTest {
                             () -> assertThat(queues.queue("steps", String.class).settings())
                                     .containsEntry("pipelinedReceives", "true"));
         }
+        if (Releases.since("c93a9305").contains(release)) {
+            await().ignoreExceptions()
+                    .untilAsserted(() -> assertThat(
+                                    queues.queue("shared", String.class).settings())
+                            .containsEntry("tenantMaxLeased", "4")
+                            .containsEntry("tenantRateLimit", "10/s")
+                            .containsEntry("tenantMaxMessages", "1000")
+                            .containsEntry("fairReceives", "true")
+                            .containsEntry("keepOutcomes", "1h"));
+        }
     }
 
     /** The script is H2's dump of the table that the release created and filled. */
     @ParameterizedTest
-    @MethodSource("releases")
+    @ReleasesSince("740f17c7")
     void rowsThatTheReleaseLeftInItsOutboxAreRelayed(String release) throws Exception {
         DataSource database = StarterRecorder.newDatabase(applications);
         new JdbcTemplate(database).execute(String.join("\n", recorded(release, "outbox.sql")));
 
-        assertRecordedRowsAreRelayed(applications, database);
+        assertRecordedRowsAreRelayed(release, applications, database);
     }
 
-    static void assertRecordedRowsAreRelayed(Applications applications, DataSource database) throws Exception {
+    static void assertRecordedRowsAreRelayed(String release, Applications applications, DataSource database)
+            throws Exception {
+        boolean hasTenants = Releases.since("c93a9305").contains(release);
         var jdbc = new JdbcTemplate(database);
         assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM raftqueue_outbox", Integer.class))
-                .isEqualTo(11);
+                .isEqualTo(hasTenants ? 12 : 11);
 
         QueueProvider queues = StarterRecorder.start(applications, database, "raftqueue.outbox.poll-interval=50ms")
                 .getBean(QueueProvider.class);
@@ -148,6 +157,11 @@ class ReleasedStarterTest {
                 .containsEntry("tenant", "Zoë")
                 .containsEntry(QueueTemplate.OUTBOX_ID, "order-1");
         assertThat(queues.queue("images", PayloadCodec.bytes()).poll()).containsExactly(0, -1, 2);
+        if (hasTenants) {
+            assertThat(queues.queue("shared", PayloadCodec.string()).tenants(10))
+                    .extracting(TenantStatus::name)
+                    .containsExactly("acme");
+        }
 
         RaftQueue<String> jobs = queues.queue("jobs", PayloadCodec.string());
         assertThat(jobs.poll(10, Duration.ZERO))
@@ -171,8 +185,8 @@ class ReleasedStarterTest {
         return Stream.of(times).map(StarterRecorder::at).toList();
     }
 
-    private RaftNode openRecordedJob() throws Exception {
-        try (var in = new ZipInputStream(Files.newInputStream(RECORDED.resolve("2b8e069f-timer.zip")))) {
+    private RaftNode openRecordedJob(String release) throws Exception {
+        try (var in = new ZipInputStream(Files.newInputStream(RECORDED.resolve(release + "-timer.zip")))) {
             for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
                 Files.copy(in, directory.resolve(entry.getName()));
             }
@@ -189,9 +203,10 @@ class ReleasedStarterTest {
         return ticks;
     }
 
-    @Test
-    void aRecordedTimerContinuesWithoutALostOrRepeatedTick() throws Exception {
-        RaftNode node = openRecordedJob();
+    @ParameterizedTest
+    @ReleasesSince("2b8e069f")
+    void aRecordedTimerContinuesWithoutALostOrRepeatedTick(String release) throws Exception {
+        RaftNode node = openRecordedJob(release);
         assertThat(node.queue("invoices.timer", PayloadCodec.string())
                         .inspect(EnumSet.allOf(MessageState.class), 0, 10))
                 .as("the schedules that the instances announced")
@@ -220,9 +235,10 @@ class ReleasedStarterTest {
         }
     }
 
-    @Test
-    void anApplicationRunsTheRecordedTicksAndTakesOverTheTimer() throws Exception {
-        RaftNode node = openRecordedJob();
+    @ParameterizedTest
+    @ReleasesSince("2b8e069f")
+    void anApplicationRunsTheRecordedTicksAndTakesOverTheTimer(String release) throws Exception {
+        RaftNode node = openRecordedJob(release);
         Instant started = Instant.now();
 
         BlockingQueue<Instant> runs = applications

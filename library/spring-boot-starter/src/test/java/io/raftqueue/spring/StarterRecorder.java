@@ -143,6 +143,7 @@ final class StarterRecorder {
             template.sendOnCommit("reminders", "moved", none.name("r-17").delay(Duration.ofDays(2)));
             template.sendOnCommit("reminders", "ignored", none.name("r-17").keepExisting(true));
             template.sendOnCommit("expiring", "brief", none.timeToLive(Duration.ofMillis(1)));
+            template.sendOnCommit("shared", "of a tenant", none.tenant("acme"));
         });
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 public class ReleasedLevelsTest {
-    public static final int RELEASED = CommandCodec.LEVEL_8;
+    public static final int RELEASED = CommandCodec.LEVEL_9;
     public static final String ADVICE =
             "levels up to " + RELEASED + " are released: anything new or changed belongs to level " + (RELEASED + 1);
 
@@ -37,7 +37,9 @@ public class ReleasedLevelsTest {
                         7,
                         "25 26 27 28 29 30 31 32 33 34 35",
                         8,
-                        "36 37 38 39 40 41 42 43 44"));
+                        "36 37 38 39 40 41 42 43 44",
+                        9,
+                        "45 46 47 48 49 50"));
     }
 
     @Test
@@ -69,6 +71,12 @@ public class ReleasedLevelsTest {
                         "14 at level 7: 1 to 86400000, initially 1000",
                         "15 at level 7: 0 to 2147483647, initially 0",
                         "16 at level 7: 0 to 1, initially 0",
-                        "17 at level 8: 0 to 1, initially 0");
+                        "17 at level 8: 0 to 1, initially 0",
+                        "18 at level 9: 0 to 100000, initially 0",
+                        "19 at level 9: 0 to 1000000, initially 0",
+                        "20 at level 9: 1 to 86400000, initially 1000",
+                        "21 at level 9: 0 to 9223372036854775807, initially 0",
+                        "22 at level 9: 0 to 1, initially 0",
+                        "23 at level 9: 0 to 31622400000, initially 0");
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -10,7 +11,11 @@ import io.raftqueue.internal.command.CommandTag;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeKind;
+import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -25,6 +30,10 @@ import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.command.Unsubscribe;
+import io.raftqueue.internal.text.HeaderFilter;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -59,7 +68,7 @@ class ReleasedHistoriesTest {
      * @param level the release's newest level; the first batches use level 1 if the seed is odd
      * @param size the size of the largest takes and sends
      * @param checksums a checksum of all results, and one of the final state. From level 7 on, the first also covers
-     *     the bytes of the commands and of earlier snapshots
+     *     the bytes of the commands and of earlier snapshots, and from level 9 on, lookups of outcomes
      */
     @ParameterizedTest
     @CsvSource({
@@ -105,13 +114,21 @@ class ReleasedHistoriesTest {
         "8, 12, 60, a2991541-42de94b3",
         "8, 21, 4000, 153c7800-819ecfcd",
         "8, 22, 4000, 591eb2b6-d008e1e5",
+        "9, 1, 5, 8c4dc00c-9fa0dbcf",
+        "9, 2, 5, 145b8098-67594772",
+        "9, 3, 5, 3f77bd62-96be4c85",
+        "9, 4, 5, 45c90745-8d1ee4ad",
+        "9, 11, 60, 5efe693a-e35cb1e0",
+        "9, 12, 60, be70fd2b-b3781dcc",
+        "9, 21, 4000, 1944e310-840a1b77",
+        "9, 22, 4000, 17130ca7-5f475f10",
     })
     void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
         assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {7, 8})
+    @ValueSource(ints = {7, 8, 9})
     void historiesContainEveryCommandOfTheirLevel(int level) {
         var history = new History(level, 2, 5);
         history.run();
@@ -119,6 +136,13 @@ class ReleasedHistoriesTest {
                 .containsAll(Stream.of(CommandTag.values())
                         .filter(tag -> tag.level == level)
                         .toList());
+    }
+
+    @Test
+    void historiesOfLevel9ReachEveryKindOfOutcome() {
+        var history = new History(9, 2, 5);
+        history.run();
+        assertThat(history.outcomes).containsAll(EnumSet.range(OutcomeKind.READY, OutcomeKind.MOVED));
     }
 
     /** Covers the rules of level 8 that random histories do not reach. */
@@ -197,6 +221,7 @@ class ReleasedHistoriesTest {
         private final ArrayDeque<Result.Leased> leased = new ArrayDeque<>();
         private final ArrayDeque<Result.Taken> taken = new ArrayDeque<>();
         private final Set<CommandTag> tags = EnumSet.noneOf(CommandTag.class);
+        private final Set<OutcomeKind> outcomes = EnumSet.noneOf(OutcomeKind.class);
         private int level;
         private long time;
 
@@ -235,10 +260,23 @@ class ReleasedHistoriesTest {
                     resultsChecksum.update(bytes);
                     resultsChecksum.update(index % 50 == 0 ? state.snapshot() : new byte[0]);
                 }
+                if (level >= 9 && index % 10 == 0) {
+                    lookUpOutcomes();
+                }
             }
             CRC32 all = new CRC32();
             all.update(state.snapshot());
             return "%08x-%08x".formatted(resultsChecksum.getValue(), all.getValue());
+        }
+
+        private void lookUpOutcomes() {
+            String queue = queue();
+            long near = idIn(queue, StoredState.READY, StoredState.LEASED);
+            for (long id = Math.max(1, near - 50); id < near + 50; id++) {
+                OutcomeKind kind = state.outcome(new OutcomeLookup(queue, id)).kind();
+                outcomes.add(kind);
+                resultsChecksum.update(kind.number());
+            }
         }
 
         private void remember(Result result) {
@@ -266,6 +304,7 @@ class ReleasedHistoriesTest {
                 case 1 -> level1Command();
                 case 7 -> level7Command();
                 case 8 -> level8Command();
+                case 9 -> level9Command();
                 default -> anyCommand();
             };
         }
@@ -360,7 +399,126 @@ class ReleasedHistoriesTest {
             };
         }
 
-        private Command leaseInOrder(String queue) {
+        private Command level9Command() {
+            String queue = queue();
+            return switch (random.nextInt(60)) {
+                case 0, 1, 2, 3, 4, 5, 6, 7 -> sendOfTenants(queue);
+                case 8 -> tenantSettings(queue);
+                case 9, 10 ->
+                    new PurgeTenant(
+                            queue,
+                            tenant(),
+                            idIn(queue, StoredState.LEASED, StoredState.DELAYED) + random.nextInt(2) * 4L * size,
+                            1 + random.nextInt(Math.min(size, PurgeTenant.MAX_MESSAGES)));
+                case 11, 12, 13 -> leaseInOrder(queue).asTrackedOnly();
+                case 14 -> subscribe(topic());
+                case 15 -> new Unsubscribe(topic(), queue);
+                case 16, 17 ->
+                    new Command.Configure(queue, Map.of(Setting.KEEP_OUTCOMES, random.nextInt(9) * 400_000L));
+                case 18, 19, 20, 21 -> ackWithResults();
+                case 22 -> new LimitOutcomes(queue, 1 + random.nextInt(3_000));
+                default -> level8Command();
+            };
+        }
+
+        private String tenant() {
+            return "t" + Math.min(random.nextInt(5), random.nextInt(5));
+        }
+
+        /** Only two queues become topics, so that the other queues keep storing their sends. */
+        private String topic() {
+            return random.nextBoolean() ? "q2" : "q4";
+        }
+
+        private Command sendOfTenants(String queue) {
+            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            for (int i = random.nextInt(Math.min(size, 100)); i >= 0; i--) {
+                all.add(random.nextInt(12) == 0 ? withoutTenant() : withTenant());
+            }
+            return new SendingCommand.SendEach(queue, all, new SendingCommand.SendMode(false, false, null));
+        }
+
+        /** Returns a large message, or a retry that may have gained or lost the mark of a request's trace. */
+        private SendingCommand.OutgoingMessage withoutTenant() {
+            Map<String, String> headers =
+                    random.nextBoolean() ? Map.of(ReservedHeaders.TRACE_OF_REQUEST, "1") : Map.of();
+            MessageBody body = random.nextInt(8) == 0
+                    ? new MessageBody(new byte[random.nextInt(100_000)], "", headers, time, null)
+                    : message("marked" + random.nextInt(size)).withHeaders(headers);
+            return new SendingCommand.OutgoingMessage(body, -1, -1);
+        }
+
+        private SendingCommand.OutgoingMessage withTenant() {
+            SendingCommand.OutgoingMessage plain = random.nextInt(4) == 0 ? scheduled() : sending(null);
+            Map<String, String> headers = new TreeMap<>(plain.message().headers());
+            headers.put(ReservedHeaders.TENANT, tenant());
+            headers.put("type", "v" + random.nextInt(12));
+            Scheduling scheduling = plain.scheduling();
+            return new SendingCommand.OutgoingMessage(
+                    plain.message().withHeaders(headers),
+                    plain.delayMillis(),
+                    plain.timeToLiveMillis(),
+                    new Scheduling(scheduling.priority(), scheduling.onName(), false, false, true));
+        }
+
+        private Command tenantSettings(String queue) {
+            return new Command.Configure(
+                    queue,
+                    Map.of(
+                            Setting.TENANT_MAX_LEASED,
+                            random.nextInt(2) * random.nextLong(size),
+                            Setting.TENANT_RATE_MESSAGES,
+                            random.nextInt(2) * random.nextLong(size),
+                            Setting.TENANT_RATE_PERIOD,
+                            500L + random.nextInt(5_000),
+                            Setting.TENANT_MAX_MESSAGES,
+                            random.nextInt(3) * 2L * size,
+                            Setting.FAIR_RECEIVES,
+                            random.nextLong(2)));
+        }
+
+        private Command subscribe(String topic) {
+            List<HeaderFilter.Term> terms = Stream.of(
+                            new HeaderFilter.Term("type", HeaderFilter.Match.EQUALS, "v2"),
+                            new HeaderFilter.Term("type", HeaderFilter.Match.PREFIX, "v1"),
+                            new HeaderFilter.Term("type", HeaderFilter.Match.ABSENT, ""),
+                            new HeaderFilter.Term(ReservedHeaders.TENANT, HeaderFilter.Match.EQUALS, "t0"))
+                    .filter(term -> random.nextInt(4) == 0)
+                    .toList();
+            var subscriber = new Subscriber(otherQueue(topic), new HeaderFilter(terms), random.nextBoolean());
+            return new Subscribe(topic, List.of(subscriber), random.nextBoolean(), time);
+        }
+
+        private Command ackWithResults() {
+            if (leased.isEmpty()) {
+                return new DeliveryCommand.PassTime("q0");
+            }
+            Result.Leased run = leased.removeLast();
+            String queue = queueOf(run.queueUid(), "q0");
+            List<DeliveryCommand.Delivery> deliveries = IntStream.range(0, Math.min(run.count(), 20))
+                    .mapToObj(i -> new DeliveryCommand.Delivery(run.firstId() + i, run.entry()))
+                    .toList();
+            DeliveryCommand.SettleCommand ack = switch (random.nextInt(3)) {
+                case 0 -> new DeliveryCommand.Ack(queue, run.queueUid(), deliveries);
+                case 1 ->
+                    new DeliveryCommand.SettleAnyDelivery(
+                            queue, run.queueUid(), deliveries, DeliveryCommand.SettleAnyDelivery.ACK);
+                default ->
+                    new SendingCommand.AckAndSend(
+                            queue,
+                            run.queueUid(),
+                            deliveries.get(0),
+                            List.of(new SendingCommand.TargetedSend(queue(), withTenant())));
+            };
+            List<Integer> positions = List.of(random.nextInt(ack.deliveries().size()));
+            return switch (random.nextInt(5)) {
+                case 0 -> AckWithResults.ofUnprocessed(ack);
+                case 1 -> new AckWithResults(ack, positions, List.of());
+                default -> new AckWithResults(ack, positions, List.of(message(null)));
+            };
+        }
+
+        private DeliveryCommand.Lease leaseInOrder(String queue) {
             int runLength = random.nextInt(5);
             return new DeliveryCommand.Lease(
                     queue,

@@ -46,7 +46,16 @@ class ReleasedRulesTest {
                     Rule.SALTS_MESSAGE_IDS,
                     Rule.IGNORES_REQUEST_TRACE,
                     Rule.MOVES_GROUPS_IN_ORDER,
-                    Rule.MIXES_INSTANT_LEASES));
+                    Rule.MIXES_INSTANT_LEASES),
+            9,
+            List.of(
+                    Rule.RECORDS_SIZES,
+                    Rule.REDRIVES_GROUPS_IN_ORDER,
+                    Rule.IGNORES_TRACE_OF_REQUEST,
+                    Rule.TENANTS,
+                    Rule.DELAYS_RELEASES,
+                    Rule.RECORDS_FIRST_LEASE,
+                    Rule.KEYS_FOLLOW_HEAP));
 
     @Test
     void rulesAreFrozen() {

@@ -3,13 +3,13 @@ package io.raftqueue.internal.http.sqs;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.released.ReleasesSince;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.services.sqs.SqsClient;
 import software.amazon.awssdk.services.sqs.model.Message;
@@ -19,7 +19,7 @@ class ReleasedAccessKeyTest {
     private static final Path RECORDED = Path.of("src/test/resources/released");
 
     @ParameterizedTest
-    @ValueSource(strings = {"740f17c7", "2b8e069f"})
+    @ReleasesSince("740f17c7")
     void releasedKeyHasItsRolesOnItsQueues(String release, @TempDir Path directory) throws Exception {
         var credentials = new Properties();
         try (Reader in = Files.newBufferedReader(RECORDED.resolve(release + "-sqs.env"))) {
