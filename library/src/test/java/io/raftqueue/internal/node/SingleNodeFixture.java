@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
@@ -75,14 +76,20 @@ public final class SingleNodeFixture implements AutoCloseable {
     }
 
     SingleNodeFixture(AccessMode mode, long memory, int maxMessageBytes, NodeListener... listeners) {
+        this(mode, Clock.SYSTEM, memory, maxMessageBytes, listeners);
+    }
+
+    /** @param clock the clock of the {@link #owner}; the node behind a client has the system clock */
+    SingleNodeFixture(AccessMode mode, Clock clock, long memory, int maxMessageBytes, NodeListener... listeners) {
         if (mode == AccessMode.NGINX || mode == AccessMode.HAPROXY) {
             ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
         }
+        Clock nodeClock = mode == AccessMode.MEMBER ? clock : Clock.SYSTEM;
         var opened = new InMemoryReplica[1];
         node = MemberNode.start(
                 options(maxMessageBytes, listeners),
-                Clock.SYSTEM,
-                nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions),
+                nodeClock,
+                nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions, nodeClock),
                 memory);
         replica = opened[0];
         http = mode == AccessMode.MEMBER
@@ -90,11 +97,14 @@ public final class SingleNodeFixture implements AutoCloseable {
                 : HttpAdapter.builder(node).address("localhost:0").start();
         client = http == null
                 ? null
-                : RaftQueueClient.builder()
-                        .to(route(mode, http))
-                        .timeout(Duration.ofSeconds(60))
-                        .maxMessageBytes(maxMessageBytes)
-                        .open();
+                : new ConnectedClient(
+                        ServerAddresses.parse(List.of(route(mode, http))).all(),
+                        null,
+                        () -> null,
+                        Duration.ofSeconds(60),
+                        maxMessageBytes,
+                        16 << 20,
+                        clock);
     }
 
     /** Returns a node whose size limits are far above those of an HTTP server in front of it. */

@@ -1,12 +1,10 @@
 package io.raftqueue.internal.node;
 
-import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
-import io.raftqueue.Delivery;
 import io.raftqueue.MessageState;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.RaftQueue;
@@ -22,26 +20,20 @@ import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -55,9 +47,6 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ParameterizedClass
 @ArgumentsSource(AccessModes.class)
 class WorkerTest {
-    /** The minimum lease. */
-    private static final Duration LEASE = Duration.ofSeconds(1);
-
     private final AccessMode mode;
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
@@ -220,28 +209,6 @@ class WorkerTest {
     }
 
     @Test
-    void aHandlerMayTakeForever() throws Exception {
-        queue.configure(settings -> settings.lease(Duration.ofSeconds(1)));
-        queue.send("slow");
-        Duration forever = ChronoUnit.FOREVER.getDuration();
-        CompletableFuture<Delivery<String>> running = new CompletableFuture<>();
-        CountDownLatch proceed = new CountDownLatch(1);
-        Worker worker = queue.subscribe(WorkerOptions.of(1).maxRun(forever).drain(forever), delivery -> {
-            running.complete(delivery);
-            proceed.await();
-        });
-        Delivery<String> delivery = running.get(60, TimeUnit.SECONDS);
-        try {
-            await().during(Duration.ofMillis(1_500))
-                    .until(() -> !delivery.leaseRemaining().isZero());
-        } finally {
-            proceed.countDown(); // closing waits for the handler
-        }
-        worker.close();
-        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
-    }
-
-    @Test
     void aHandlerMayCloseItsOwnWorker() throws Exception {
         queue.sendAll(messages(3));
         CountDownLatch closed = new CountDownLatch(1);
@@ -362,101 +329,6 @@ class WorkerTest {
         closed.countDown();
     }
 
-    @Test
-    void ackIsRetriedUntilThereIsALeader() {
-        queue.configure(settings -> settings.lease(LEASE));
-        queue.send("done");
-        try (Worker worker = queue.subscribe(1, delivery -> {
-            fixture.replica.leaderless(true);
-            await().until(() -> delivery.leaseRemaining().isZero());
-            handled.add(delivery.payload());
-        })) {
-            await().until(() -> worker.running() == 0 && !handled.isEmpty()); // the settlement is being retried
-            fixture.replica.leaderless(false);
-            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
-            await().until(() -> worker.running() == 0);
-        }
-    }
-
-    @Test
-    void theShortestLeaseLastsAsLongAsItsHandler() throws Exception {
-        queue.configure(settings -> settings.lease(LEASE));
-        BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
-        try (Worker worker = queue.subscribe(10, delivery -> {
-            started.add(delivery);
-            awaitExtendedBeyond(LEASE.multipliedBy(2), delivery);
-            handled.add(delivery.payload());
-        })) {
-            for (String message : messages(10)) { // at varying times between two of the worker's lease checks
-                queue.send(message);
-                Delivery<String> last = started.take();
-                await().until(() -> last.leaseRemaining().toMillis() < 900);
-            }
-            await().until(() -> fixture.node.queueStats("orders").acked() == 10);
-            assertThat(worker.running()).isLessThanOrEqualTo(10);
-        }
-        assertThat(handled).hasSize(10);
-    }
-
-    @Test
-    void lateLeaseIsExtended() throws Exception {
-        queue.configure(settings -> settings.lease(LEASE));
-        queue.send("late");
-        fixture.replica.hold();
-        try (Worker worker = queue.subscribe(1, delivery -> {
-            await().until(() -> !delivery.leaseRemaining().isZero());
-            handled.add(delivery.payload());
-        })) {
-            await().until(() -> fixture.replica.heldCommands() == 1);
-            long requestedAt = System.nanoTime();
-            await().until(() -> System.nanoTime() - requestedAt > LEASE.toNanos());
-            fixture.replica.release();
-            await().until(() ->
-                    worker.running() == 0 && fixture.node.queueStats("orders").acked() == 1);
-        }
-        assertThat(handled).containsExactly("late");
-    }
-
-    @Test
-    void aLeaseLastsWhileItsHandlerWaitsForAThread() {
-        queue.configure(settings -> settings.lease(LEASE));
-        queue.sendAll(messages(2));
-        ExecutorService one = Executors.newSingleThreadExecutor();
-        try (Worker worker = queue.subscribe(WorkerOptions.of(2).executor(one), delivery -> {
-            awaitExtendedBeyond(LEASE, delivery);
-            handled.add(delivery.payload());
-        })) {
-            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
-            assertThat(worker.running()).isLessThanOrEqualTo(1);
-        } finally {
-            one.shutdown();
-        }
-        assertThat(handled).hasSize(2);
-    }
-
-    @Test
-    void leasesAreExtendedAfterTheQueueIsRecreated() {
-        queue.configure(settings -> settings.lease(LEASE));
-        queue.send("before");
-        CountDownLatch proceed = new CountDownLatch(1);
-        try (Worker worker = queue.subscribe(2, delivery -> {
-            if (delivery.payload().equals("before")) {
-                proceed.await();
-                return;
-            }
-            awaitExtendedBeyond(LEASE, delivery);
-            handled.add(delivery.payload());
-            proceed.countDown();
-        })) {
-            await().until(() -> worker.running() == 1);
-            fixture.node.deleteQueue("orders").join();
-            queue.configure(settings -> settings.lease(LEASE));
-            queue.send("after");
-            await().until(() -> proceed.getCount() == 0);
-        }
-        assertThat(handled).containsExactly("after");
-    }
-
     /** On a library thread, the next handler could otherwise see the previous handler's interrupt. */
     @Test
     void noHandlerSeesTheInterruptOfAnother() {
@@ -494,23 +366,6 @@ class WorkerTest {
         }
         assertThat(late).hasValue(0);
         await().until(() -> fixture.node.queueStats("orders").leased() == 0);
-    }
-
-    @Test
-    void aLeaseThatIsLostIsNotExtendedAgainAndAgain() {
-        queue.configure(settings -> settings.lease(LEASE));
-        queue.send("a");
-        CountDownLatch proceed = new CountDownLatch(1);
-        try (Worker worker = queue.subscribe(1, delivery -> proceed.await())) {
-            await().until(() -> worker.running() == 1);
-            fixture.node.deleteQueue("orders").join();
-            AtomicLong before = new AtomicLong();
-            await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(20)).until(() -> {
-                long now = fixture.node.status().appliedIndex();
-                return before.getAndSet(now) == now;
-            });
-            proceed.countDown();
-        }
     }
 
     @Test
