@@ -19,7 +19,7 @@ set "queue_first=%~1"
 if not defined queue_first set "queue_first=-"
 if "%queue_first:~0,1%"=="@" set "queue_first=-"
 if "%queue_first:~0,1%"=="-" if exist "%~dp0dist\jit.options" set queue_options="@%~dp0dist\jit.options"
-for %%c in (send receive peek tail list set dead requeue move purge delete status members context search find cancel errors edit release remove consumers) do if "%queue_first%"=="%%c" set "queue_options=-XX:TieredStopAtLevel=1"
+for %%c in (send receive peek tail list set dead requeue move purge delete status members context search find cancel errors edit release remove consumers redrive tenants outcome subscribe subscriptions unsubscribe) do if "%queue_first%"=="%%c" set "queue_options=-XX:TieredStopAtLevel=1"
 
 "%queue_java%" %queue_options% -jar "%queue_jar%" %*
 exit /b %ERRORLEVEL%

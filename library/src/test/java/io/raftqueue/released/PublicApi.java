@@ -159,7 +159,8 @@ public final class PublicApi {
                         + signature(method));
             }
             if (method.getDefaultValue() != null) {
-                lines.add(typeName + " " + method.getName() + " defaults to \"" + text(method.getDefaultValue()) + "\"");
+                lines.add(
+                        typeName + " " + method.getName() + " defaults to \"" + text(method.getDefaultValue()) + "\"");
             } else if (type.isInterface() && Modifier.isAbstract(method.getModifiers())) {
                 lines.add(typeName + ABSTRACT_METHOD + signature(method));
             }
