@@ -76,8 +76,12 @@ class MovedCountsTest {
     @Test
     void allSourcesOfADeadLetterQueueShareOneScan() {
         List<MovedDeadLetters> all = IntStream.range(1, ReplicatedQueueStats.MAX_QUEUES)
-                .mapToObj(i -> imported("q" + i, "parked", 2))
+                .mapToObj(i -> new MovedDeadLetters("q" + i, "parked"))
                 .toList();
+        node.queue("parked", PayloadCodec.raw())
+                .sendAll(Stream.concat(all.stream(), all.stream())
+                        .map(moved -> OriginScanTest.from(moved.source()))
+                        .toList());
         assertThat(all).map(moved -> counts.count(moved, Duration.ofMinutes(1))).containsOnly(2L);
         assertThat(counts.count(imported("q1", "parked", 1), Duration.ofMinutes(1)))
                 .isEqualTo(3);
