@@ -91,7 +91,13 @@ enum Rule {
     /** The state accepts as many idempotency keys as a snapshot can hold. Each node admits only those that fit its heap. */
     KEYS_FOLLOW_HEAP(CommandCodec.LEVEL_9),
     /** Every send that a tenant's limit refuses names the tenant, and a refused ack identifies the offending send. */
-    NAMES_WHAT_IS_FULL(CommandCodec.LEVEL_10);
+    NAMES_WHAT_IS_FULL(CommandCodec.LEVEL_10),
+    /** A tenant's leases delay its turn, instead of putting it behind every tenant with fewer. */
+    WEIGHS_LEASES(CommandCodec.LEVEL_10),
+    /** A named send to a topic also concerns the message that the topic still holds, and reports what its subscribers did. */
+    NAMES_THROUGH_TOPICS(CommandCodec.LEVEL_10),
+    /** The outcome of a message can be found by its key after the deduplication window. */
+    KEEPS_OUTCOME_KEYS(CommandCodec.LEVEL_10);
 
     /** The lowest level at which the rule holds. */
     final int level;
