@@ -27,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -94,6 +95,7 @@ class ClientClusterTest {
     }
 
     @Test
+    @Tag("gate")
     void outageDoesNotMoveTheClientToAnotherCluster() throws InterruptedException {
         RaftNode own = newCluster();
         RaftNode foreign = newCluster();
@@ -116,6 +118,7 @@ class ClientClusterTest {
     }
 
     @Test
+    @Tag("gate")
     void statusOfAnIdleClientFollowsItsServer() throws InterruptedException {
         RaftNode node = newCluster();
         String address = "localhost:" + FreePorts.one();

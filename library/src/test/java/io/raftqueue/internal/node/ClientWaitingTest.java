@@ -19,6 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -165,6 +166,7 @@ class ClientWaitingTest {
     }
 
     @Test
+    @Tag("gate")
     void leaseTimeStartsWhenTheMessageArrives() throws InterruptedException {
         fixture.queue().configure(settings -> settings.lease(Duration.ofSeconds(2)));
         BlockingQueue<Integer> writesBeforeHandler = new LinkedBlockingQueue<>();
@@ -178,6 +180,7 @@ class ClientWaitingTest {
     }
 
     @Test
+    @Tag("gate")
     void waitingForManyQueuesTakesFewThreads() {
         try (RaftQueueClient direct =
                 RaftQueueClient.builder().to(http.address()).open()) {

@@ -105,6 +105,10 @@ class CallOrderTest extends LaneFixture {
 
         assertThat(large.dependencies).containsExactly(2, 0, 0, 0);
         assertThat(order.maySend(large)).isFalse();
+
+        CommandCall unrelated = send("c", LARGE);
+        assignAlone(unrelated);
+        assertThat(order.maySend(unrelated)).isTrue();
     }
 
     @Test
