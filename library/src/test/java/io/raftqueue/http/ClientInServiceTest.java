@@ -189,6 +189,7 @@ class ClientInServiceTest {
     }
 
     @Test
+    @Tag("gate")
     void workerWarnsWhenServerIsDown() {
         try (var log = new LoggedLines("io.raftqueue");
                 RaftQueueClient client = RaftQueueClient.builder()

@@ -13,7 +13,6 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -379,11 +378,10 @@ final class Leases<T> implements WorkSource<T> {
 
     /**
      * Runs an action that parses receipts. A member that has just started may not know the receipt secret yet, so it
-     * catches up first rather than reject valid receipts. So does a client, whose secret may be that of a replaced cluster.
+     * catches up first rather than reject valid receipts.
      */
-    private <V> CompletableFuture<V> withReceiptSecret(
-            Collection<String> receipts, Supplier<CompletableFuture<V>> action) {
-        return knowsSecretOf(receipts)
+    private <V> CompletableFuture<V> withReceiptSecret(Supplier<CompletableFuture<V>> action) {
+        return node.backend.secret() != 0
                 ? action.get()
                 : node.backend
                         .readBarrier(queue.name(), queue.deadline())
@@ -391,9 +389,16 @@ final class Leases<T> implements WorkSource<T> {
                         .thenComposeAsync(allowed -> action.get(), node.threads);
     }
 
-    private boolean knowsSecretOf(Collection<String> receipts) {
-        boolean mayBeOutdated = node.backend instanceof ClientBackend && !receipts.isEmpty();
-        return mayBeOutdated ? node.receipts.parse(receipts.iterator().next()) != null : node.backend.secret() != 0;
+    private Receipts.ParsedReceipt readReceipt(String receipt) {
+        try {
+            return node.receipts.read(receipt);
+        } catch (IllegalArgumentException foreign) {
+            // A client that only settles receipts would never learn the secret of a new cluster. Reading the stats
+            // makes it
+            // ask a server in the background.
+            var unused = node.backend.queueStats(queue.name());
+            throw foreign;
+        }
     }
 
     /**
@@ -412,14 +417,14 @@ final class Leases<T> implements WorkSource<T> {
         node.workers.onSettling(receipts, settlement);
         // Only a worker defers messages: the time of an application's release has no meaning.
         Settlement applied = settlement.kind() == Settlement.Kind.RELEASE ? Settlement.release() : settlement;
-        return withReceiptSecret(receipts, () -> settleReceipts(receipts, applied));
+        return withReceiptSecret(() -> settleReceipts(receipts, applied));
     }
 
     private CompletableFuture<List<String>> settleReceipts(Collection<String> receipts, Settlement settlement) {
         Map<Long, List<String>> byQueueUid = new LinkedHashMap<>();
         Map<String, DeliveryCommand.Delivery> parsed = new LinkedHashMap<>();
         for (String receipt : receipts) {
-            Receipts.ParsedReceipt item = node.receipts.read(receipt);
+            Receipts.ParsedReceipt item = readReceipt(receipt);
             byQueueUid
                     .computeIfAbsent(item.queueUid(), uid -> new ArrayList<>())
                     .add(receipt);
@@ -440,8 +445,8 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     CompletableFuture<List<Long>> ack(String receipt, @Nullable MessageBody result, Consumer<Sends> sends) {
-        return withReceiptSecret(List.of(receipt), () -> {
-            Receipts.ParsedReceipt parsed = node.receipts.read(receipt);
+        return withReceiptSecret(() -> {
+            Receipts.ParsedReceipt parsed = readReceipt(receipt);
             return Calls.completeOn(ack(parsed.queueUid(), parsed.delivery(), result, sends), node.threads);
         });
     }

@@ -24,6 +24,7 @@ import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -179,6 +180,13 @@ final class ClientOperations {
                                 .map(QueueStats::dead)
                                 .toList(),
                         List.of(1L)),
+                read(
+                        "unwrap",
+                        s -> s.client
+                                .unwrap(InternalNode.class)
+                                .queue(s.name, String.class)
+                                .size(),
+                        1L),
                 read("peek", s -> s.queue.peek().payload(), "ready"),
                 read("browse", s -> s.queue.browse(9).get(0).payload(), "ready"),
                 read("find by name", s -> s.queue.find("name").message().payload(), "ready"),

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.raftqueue.DeadLetters;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -125,8 +127,12 @@ class ClientOperationsTest {
     }
 
     static Stream<Arguments> operationsAndWritePaths() {
+        List<String> byReceipt =
+                ClientOperations.byReceipt().map(Operation::name).toList();
         return Stream.concat(
-                ClientOperations.all().map(operation -> Arguments.of(operation, WritePath.LANE_THREAD)),
+                ClientOperations.all()
+                        .filter(operation -> !byReceipt.contains(operation.name()))
+                        .map(operation -> Arguments.of(operation, WritePath.LANE_THREAD)),
                 ClientOperations.sends().map(operation -> Arguments.of(operation, WritePath.CALLER)));
     }
 
@@ -135,10 +141,7 @@ class ClientOperationsTest {
     void operationIsTheFirstCallAfterAReplacement(Operation operation, WritePath path) throws Exception {
         try (RaftQueueClient client = connect(path, Clock.SYSTEM)) {
             var scene = new ClientScene(client);
-            RaftQueue<String> old = scene.queueOn(shared.original.node);
-            old.send("old");
-            old.lease(); // gives the cluster a secret for receipts
-            assertThat(scene.queue.find(1).message().payload()).isEqualTo("old");
+            useOriginal(scene);
             path.prepare(client);
             shared.serve(shared.replacement);
             shared.namedClusters.clear();
@@ -148,6 +151,32 @@ class ClientOperationsTest {
             assertThat(shared.namedClusters)
                     .as("the clusters that the requests named")
                     .allMatch(Optional::isPresent);
+        }
+    }
+
+    /** Makes the client cache the stats, a body and the receipt secret of the original cluster. */
+    private static void useOriginal(ClientScene scene) throws InterruptedException {
+        RaftQueue<String> old = scene.queueOn(shared.original.node);
+        old.send("old");
+        old.lease();
+        assertThat(scene.queue.find(1).message().payload()).isEqualTo("old");
+    }
+
+    /** A foreign receipt is refused at once, before the client can know that its secret is outdated. */
+    @ParameterizedTest
+    @MethodSource(TABLE + "byReceipt")
+    void receiptOfTheNewClusterIsAcceptedOnARetry(Operation operation) throws Exception {
+        try (RaftQueueClient client = connect(WritePath.CALLER, Clock.SYSTEM)) {
+            var scene = new ClientScene(client);
+            useOriginal(scene);
+            shared.serve(shared.replacement);
+            ClientOperations.Call<Object> retried = s -> await().ignoreException(IllegalArgumentException.class)
+                    .until(() -> operation.call().on(s), Objects::nonNull);
+
+            check(
+                    new Operation(operation.name(), retried, operation.result(), operation.changes()),
+                    scene,
+                    shared.replacement.node);
         }
     }
 
@@ -226,8 +255,8 @@ class ClientOperationsTest {
     @MethodSource(TABLE + "followUps")
     <H> void messageOfTheOldClusterChangesNothingInTheNewOne(FollowUp<H> operation) throws Exception {
         try (var twins = new ReplaceableCluster();
-                RaftQueueClient client = twins.connect(WritePath.CALLER, Clock.SYSTEM);
-                RaftQueueClient other = twins.connect(WritePath.CALLER, Clock.SYSTEM)) {
+                RaftQueueClient client = twins.connect(WritePath.CALLER, new BackoffSkippingClock());
+                RaftQueueClient other = twins.connect(WritePath.CALLER, new BackoffSkippingClock())) {
             var scene = new ClientScene(client);
             H held = fetch(operation, scene, twins.original.node);
             twins.serve(twins.replacement);
@@ -257,7 +286,7 @@ class ClientOperationsTest {
     @MethodSource(TABLE + "byReceipt")
     void receiptOfTheOldClusterChangesNothingInTheNewOne(Operation operation) throws Exception {
         try (var twins = new ReplaceableCluster();
-                RaftQueueClient client = twins.connect(WritePath.CALLER, Clock.SYSTEM)) {
+                RaftQueueClient client = twins.connect(WritePath.CALLER, new BackoffSkippingClock())) {
             var scene = new ClientScene(client);
             scene.fill(twins.replacement.node);
             scene.fill(twins.original.node);
