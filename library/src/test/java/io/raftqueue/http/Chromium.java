@@ -81,6 +81,7 @@ final class Chromium implements AutoCloseable {
         BrowserContext context = browser.newContext(options);
         context.setDefaultTimeout(TIMEOUT_MILLIS);
         context.onRequest(request -> requests.add(request.url()));
+        context.clock().install();
         Page page = context.newPage();
         page.onPageError(errors::add);
         page.onConsoleMessage(message -> {
@@ -95,6 +96,11 @@ final class Chromium implements AutoCloseable {
     /** Closes all pages, which would otherwise keep polling and rendering. */
     void closePages() {
         List.copyOf(browser.contexts()).forEach(BrowserContext::close);
+    }
+
+    /** Moves the page's clock forward, and fires the timers and request timeouts that are then due. The clock keeps running. */
+    static void advance(Page page, Duration time) {
+        page.clock().fastForward(time.toMillis());
     }
 
     /** Adds this latency to all further requests of the page. */

@@ -66,6 +66,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("gate")
 class WebUiTest {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1_500);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(2_500);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(7);
+
     @TempDir
     static Path directory;
 
@@ -125,6 +129,17 @@ class WebUiTest {
 
     private static Page open(String path) {
         return chromium.open(url + path, 1280, ColorScheme.LIGHT);
+    }
+
+    /** Skips the page's wait for its next poll of the overview. */
+    private static void poll(Page page) {
+        Chromium.advance(page, POLL_INTERVAL);
+    }
+
+    /** Waits until the page has made a request that gets no response, and skips the wait for its timeout. */
+    private static void timeOut(Page page, AtomicInteger requests, Duration timeout) {
+        page.waitForCondition(() -> requests.get() > 0);
+        Chromium.advance(page, timeout);
     }
 
     private static Locator button(Page page, String name) {
@@ -221,6 +236,7 @@ class WebUiTest {
                         .join()
                         .all())
                 .hasSize(2);
+        poll(page);
 
         assertThat(page.locator(".facts")).containsText("held back by tenantMaxLeased=1 for tenant acme/eu");
         page.locator(".issues li", new Page.LocatorOptions().setHasText("refuses sends of tenant acme/eu"))
@@ -266,6 +282,7 @@ class WebUiTest {
         page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-topic.png")));
 
         queue("events-search").purge();
+        poll(page);
         assertThat(page.locator(".subscribers .tag")).hasText(new String[] {"drops messages", "", ""});
         page.locator(".subscribers a").last().click();
         assertThat(page.locator(".topics")).hasText("Subscribes to events");
@@ -402,6 +419,7 @@ class WebUiTest {
         Page page = open("#/queues/growing");
         assertThat(page.locator("summary")).hasCount(1);
         queue("growing").sendAll(List.of("b", "c"));
+        poll(page);
         assertThat(link(page, "Ready 3")).isVisible();
 
         button(page, "Purge…").click();
@@ -595,6 +613,7 @@ class WebUiTest {
         });
 
         page.navigate(url + "#/queues/stalled/dead");
+        timeOut(page, polls, READ_TIMEOUT);
 
         assertThat(page.locator(".redrive b")).hasText("Redrive 1: completed");
         NODES.get(0).deleteQueue("stalled").join();
@@ -655,6 +674,7 @@ class WebUiTest {
         assertThat(page.locator("#toast")).hasText("Message " + id + " is ready.");
 
         assertThat(accounts.leaseAsync(Duration.ofSeconds(10)).join().payload()).isEqualTo("first");
+        poll(page);
         link(page, "Leased 1").click();
         assertThat(page.locator(".consumers tbody tr")).containsText("node01");
         page.locator("summary").click();
@@ -703,6 +723,7 @@ class WebUiTest {
         });
 
         link(page, "Dead 1").click();
+        timeOut(page, reads, READ_TIMEOUT);
         assertThat(page.locator(".errors tbody th")).hasText("it failed");
 
         button(page, "Delete these…").click();
@@ -779,12 +800,16 @@ class WebUiTest {
     void slowResponsesAreShown() {
         Page page = open("#/?filter=far");
         assertThat(page.locator(".live")).hasText("live");
-        page.route("**/overview*", unanswered -> {});
+        var unanswered = new AtomicInteger();
+        page.route("**/overview*", route -> unanswered.incrementAndGet());
+        poll(page);
+        timeOut(page, unanswered, POLL_TIMEOUT);
         assertThat(page.locator(".issues")).containsText("node01 has not responded since");
 
         Chromium.delay(page, Duration.ofSeconds(3)); // longer than the initial timeout of a poll
         page.unrouteAll();
         queue("far").send("a");
+        poll(page);
 
         assertThat(page.locator("table.queues tbody th")).hasText("far");
         assertThat(page.locator(".live")).hasText("live");
@@ -798,14 +823,20 @@ class WebUiTest {
                 .get("http://" + HTTPS.get(1).address() + "/overview")
                 .text();
         var hung = new AtomicBoolean();
+        var unanswered = new AtomicInteger();
         page.route("**/overview*", route -> {
-            if (!hung.get()) {
+            if (hung.get()) {
+                unanswered.incrementAndGet();
+            } else {
                 route.fulfill(new Route.FulfillOptions().setBody(other));
             }
         });
+        poll(page);
         assertThat(page.locator(".node-name")).containsText("node02");
 
         hung.set(true);
+        poll(page);
+        timeOut(page, unanswered, POLL_TIMEOUT);
 
         assertThat(page.locator(".issues")).containsText("has not responded since");
         assertThat(page.locator(".issues").textContent()).doesNotContain("node0");
@@ -838,6 +869,7 @@ class WebUiTest {
         alternate.set(true);
 
         for (String node : List.of("second", "first", "second")) {
+            poll(page);
             assertThat(page.locator(".node-name")).containsText(node);
             assertThat(latency.textContent()).isIn("–", "70 ms");
         }
@@ -931,8 +963,12 @@ class WebUiTest {
             RaftQueue<String> reminders = node.queue("reminders", PayloadCodec.string());
             Page page = chromium.open("http://" + http.address() + "/", 1280, ColorScheme.LIGHT);
             Locator tags = page.locator("table.queues .tag.critical");
+            String metrics = "http://" + http.address() + "/metrics";
+            String refused = "raftqueue_queue_sends_refused{queue=\"reminders\"} 1";
             // A request in flight counts for a moment, so the first refusals may be transient.
-            for (int round = 0; round < 10 && tags.count() == 0; round++) {
+            for (int round = 0;
+                    round < 10 && !page.request().get(metrics).text().contains(refused);
+                    round++) {
                 sendUntilRefused(reminders);
                 page.waitForResponse("**/overview*", () -> {});
             }
@@ -940,16 +976,13 @@ class WebUiTest {
             assertThat(tags).hasText(new String[] {"sends refused"});
             assertThat(page.locator(".issues li.critical"))
                     .containsText(Pattern.compile("refused on reminders: .* share of the heap.* add consumers"));
-            assertThat(page.request()
-                            .get("http://" + http.address() + "/metrics")
-                            .text())
-                    .contains(
-                            "raftqueue_queue_sends_refused{queue=\"reminders\"} 1",
-                            "raftqueue_queue_sends_refused{queue=\"healthy\"} 0");
+            assertThat(page.request().get(metrics).text())
+                    .contains(refused, "raftqueue_queue_sends_refused{queue=\"healthy\"} 0");
             page.locator(".issues a").first().click();
             assertThat(page.locator(".heading .tag")).hasText("sends refused");
 
             reminders.purge();
+            poll(page);
             assertThat(page.locator(".heading .tag")).isHidden();
             page.close();
         }
@@ -1012,9 +1045,11 @@ class WebUiTest {
         assertThat(page.locator(".members")).containsText("node03");
         HTTPS.get(2).close();
         NODES.get(2).close();
+        poll(page);
         assertThat(page.locator(".issues")).containsText("node03 is unreachable: one more failure stops the queue");
 
         HTTPS.get(0).close();
+        poll(page);
         assertThat(page.locator(".issues")).containsText("node01 has not responded since");
         page.locator(".issues")
                 .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("node02"))
