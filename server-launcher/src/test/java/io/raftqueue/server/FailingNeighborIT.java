@@ -15,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,17 +33,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A healthy queue beside one whose messages all fail, on three nodes with 256 MB. {@code -Dneighbor.messages=N} sets the
- * number of failing messages, a multiple of 100. Each phase prints the healthy queue's longest send, and so
- * does a period of the same length without the failures. {@code -Dqueue.strict=true} asserts their ratio.
+ * number of failing messages, a multiple of 100. A healthy send waits for the Raft thread, so each phase bounds that
+ * thread's work for each failing message. It also prints the healthy queue's longest send, which is too noisy to assert.
  */
-@Tag("strict")
+@Tag("campaign")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class FailingNeighborIT {
     private static final int MESSAGES = Integer.getInteger("neighbor.messages", 100_000);
-    private static final boolean STRICT = Boolean.getBoolean("queue.strict");
-    private static final Duration WARM_UP = Duration.ofSeconds(STRICT ? 15 : 1);
+    private static final Duration WARM_UP = Duration.ofSeconds(5);
     private static final Duration PATIENCE = Duration.ofMinutes(10);
-    private static final int MAX_SLOWDOWN = 3;
     private static final int BATCH = 100;
     private static final int SMALL_BYTES = 100;
     private static final int LARGE_BYTES = 800_000;
@@ -52,13 +49,15 @@ class FailingNeighborIT {
     private static final int RUN_LENGTH = 5;
     private static final int CONSUMERS = 8;
 
+    /** The {@link RaftThreadWork} that a phase may take for each failing message and each healthy send. Retries take 3,000. */
+    private static final long MAX_WORK_BYTES = 15_000;
+
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private final ThreeNodeCluster cluster =
-            new ThreeNodeCluster(processes, 3, Launch.plain().with(Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m")));
+    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes, 3, Launch.plain());
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final Map<String, Long> longestByPhase = new LinkedHashMap<>();
+    private final List<RaftThreadWork> work = new ArrayList<>();
     private long phaseNanos;
     private RaftQueueClient neighbor;
     private RaftQueueClient sender;
@@ -70,6 +69,12 @@ class FailingNeighborIT {
 
     @BeforeEach
     void start() {
+        for (int node = 0; node < 3; node++) {
+            work.add(new RaftThreadWork(processes.freePort()));
+            cluster.environment(
+                    node,
+                    Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m " + work.get(node).jvmOptions()));
+        }
         cluster.startAll();
         neighbor = client();
         sender = client();
@@ -206,20 +211,33 @@ class FailingNeighborIT {
     }
 
     private void measure(String name, Phase phase) throws Exception {
+        RaftThreadWork leader = work.get(cluster.leader());
+        long workBefore = leader.allocatedBytes();
         long start = System.nanoTime();
         Future<?> running = threads.submit(() -> {
             phase.run();
             return null;
         });
         long longest = 0;
+        long sends = 0;
         do {
+            sends++;
             longest = Math.max(longest, timeOneSend());
         } while (!running.isDone());
         running.get();
         long elapsed = System.nanoTime() - start;
         phaseNanos += elapsed;
-        longestByPhase.put(name, longest);
-        System.out.printf(Locale.ROOT, "%s took %.1f s; longest send: %.1f ms%n", name, elapsed / 1e9, longest / 1e6);
+        long workPerMessage = (leader.allocatedBytes() - workBefore) / (MESSAGES + sends);
+        System.out.printf(
+                Locale.ROOT,
+                "%s took %.1f s; longest send: %.1f ms; work per message: %d bytes%n",
+                name,
+                elapsed / 1e9,
+                longest / 1e6,
+                workPerMessage);
+        assertThat(workPerMessage)
+                .as("bytes that the Raft thread allocated per message during %s", name)
+                .isBetween(1L, MAX_WORK_BYTES);
     }
 
     private long longestSendFor(long nanos) {
@@ -246,11 +264,6 @@ class FailingNeighborIT {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).isAlive()).isTrue();
             assertThat(cluster.node(node).err()).noneMatch(line -> line.contains("OutOfMemoryError"));
-        }
-        if (STRICT) {
-            assertThat(longestByPhase)
-                    .allSatisfy((phase, longest) ->
-                            assertThat(longest).as(phase).isLessThanOrEqualTo(MAX_SLOWDOWN * alone));
         }
     }
 }
