@@ -56,7 +56,9 @@ export function clusterView(options, poller) {
     filter: queues.filter,
     update() {
       const {overview, points} = poller;
-      charts.forEach(item => item.show(points));
+      for (const item of charts) {
+        item.show(points);
+      }
       nodes.hidden = !overview.members;
       const admin = overview.may.includes('admin');
       reconcile(members, overview.members ?? [], member => member.id, member => memberRow(member, poller),

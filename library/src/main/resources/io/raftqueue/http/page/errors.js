@@ -44,7 +44,9 @@ export function errorTable(queue, state, roles, holder, onChange, previous) {
     }
     mergeLargeFamilies();
     // The rarest make room: otherwise many unique errors would hide a frequent one that starts later.
-    mostFrequentFirst(groups).slice(MAX_GROUPS).forEach(group => groups.delete(group.id));
+    for (const group of mostFrequentFirst(groups).slice(MAX_GROUPS)) {
+      groups.delete(group.id);
+    }
     if (!displayed.complete && current.withError >= displayed.withError) {
       displayed = current;
     }
@@ -71,7 +73,9 @@ export function errorTable(queue, state, roles, holder, onChange, previous) {
   function mergeLargeFamilies() {
     const members = [...groups.values()].filter(group => group.familyId);
     const sizes = new Map();
-    members.forEach(({familyId}) => sizes.set(familyId, (sizes.get(familyId) ?? 0) + 1));
+    for (const {familyId} of members) {
+      sizes.set(familyId, (sizes.get(familyId) ?? 0) + 1);
+    }
     for (const {familyId, familyPattern, ...member} of members) {
       if (sizes.get(familyId) > MAX_GROUPS_OF_FAMILY || groups.has(familyId)) {
         groups.delete(member.id);

@@ -58,8 +58,6 @@ export function prettyPrint(json) {
       const end = endOfString(json, at);
       out.push(json.slice(at, end + 1));
       at = end;
-    } else if (' \n\r\t'.includes(c)) {
-      continue;
     } else if ((c === '{' || c === '[') && /^\s*[\]}]/.test(json.slice(at + 1, at + 100))) {
       at = json.indexOf(c === '{' ? '}' : ']', at);
       out.push(c, json[at]);
@@ -69,7 +67,7 @@ export function prettyPrint(json) {
     } else if (c === '}' || c === ']') {
       depth--;
       out.push(line(), c);
-    } else {
+    } else if (!' \n\r\t'.includes(c)) {
       out.push(c, c === ',' ? line() : c === ':' ? ' ' : '');
     }
   }

@@ -35,6 +35,7 @@ function decodeText(contentType, data) {
   try {
     const charset = CHARSET.exec(contentType)?.[1] ?? 'utf-8';
     const text = new TextDecoder(charset, {fatal: true}).decode(data);
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters mark a payload as binary
     return /^text\/|xml|yaml|json|urlencoded/i.test(contentType) && !/[\0-\x08\x0e-\x1f]/.test(text) ? text : null;
   } catch {
     return null;

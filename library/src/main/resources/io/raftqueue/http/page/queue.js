@@ -306,7 +306,9 @@ export function queueView(name, initialState, initialParams, poller, back) {
       points = points.filter(point => at - point.at < SPAN && (point.polled || !stats.topic));
       points.push({at, sent: stats.in, done: stats.out, ready: stats.ready, polled: true});
     }
-    charts.forEach(item => item.show(points));
+    for (const item of charts) {
+      item.show(points);
+    }
     updateTag(tag, stats);
     subscriptions.update(stats, poller.overview.queues);
     // A pause does not stop forwarding.

@@ -18,7 +18,7 @@ const describeFilter = filter => Object.entries(filter)
 
 function makeRow({queue}) {
   return h('tr', {}, h('th', {scope: 'row'}, link(queue), ' ', h('span', {class: 'tag'})), h('td', {class: 'filter wide'}),
-    Object.keys(COUNTS).map((name, i) => h('td', {class: i ? 'number wide' : 'number'})));
+    Object.keys(COUNTS).map((_, i) => h('td', {class: i ? 'number wide' : 'number'})));
 }
 
 function updateRow(row, subscription) {
@@ -27,7 +27,9 @@ function updateRow(row, subscription) {
   setText(tag, blocking ? 'blocks sends' : dropping ? 'drops messages' : dropWhenFull ? 'drops when full' : '');
   setAttr(tag, 'class', blocking || dropping ? 'tag critical' : 'tag');
   setText(row.cells[1], describeFilter(filter));
-  Object.keys(COUNTS).forEach((name, i) => setText(row.cells[i + 2], count(subscription[name])));
+  for (const [i, name] of Object.keys(COUNTS).entries()) {
+    setText(row.cells[i + 2], count(subscription[name]));
+  }
 }
 
 /** Returns the part of a queue's page that shows its subscriptions. It is empty for a queue that has none. */
