@@ -56,6 +56,11 @@
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <failsafe.runOrder>alphabetical</failsafe.runOrder>
 
+    <!-- Tests provoke thousands of warnings, so their logs go to files beside the reports, and FailureNotice prints the
+         failures. -Dtest.quiet=false prints the logs, and -Dtest.onlyTotals=false the result and time of each class. -->
+    <test.quiet>true</test.quiet>
+    <test.onlyTotals>true</test.onlyTotals>
+
     <!-- C2 takes half of the CPU time of a short test and gains nothing. Campaigns and benchmarks run with it, as users do. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
 
@@ -352,7 +357,13 @@
               <include>**/*Test.java</include>
             </includes>
             <forkCount>${test.forks}</forkCount>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <statelessTestsetInfoReporter>
+              <disable>${test.onlyTotals}</disable>
+            </statelessTestsetInfoReporter>
             <systemPropertyVariables>
+              <test.quiet>${test.quiet}</test.quiet>
+              <test.reports>${project.build.directory}/surefire-reports</test.reports>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
@@ -370,7 +381,13 @@
               <include>**/*IT.java</include>
             </includes>
             <forkCount>${test.forks}</forkCount>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <statelessTestsetInfoReporter>
+              <disable>${test.onlyTotals}</disable>
+            </statelessTestsetInfoReporter>
             <systemPropertyVariables>
+              <test.quiet>${test.quiet}</test.quiet>
+              <test.reports>${project.build.directory}/failsafe-reports</test.reports>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>

@@ -54,6 +54,8 @@ class RerunPolicyTest {
                 .execute(
                         LauncherDiscoveryRequestBuilder.request()
                                 .selectors(selectClass(test))
+                                // These failures are expected, so FailureNotice must not print them.
+                                .configurationParameter("test.quiet", "false")
                                 .build(),
                         summary);
         return summary.getSummary();

@@ -30,7 +30,7 @@ class ChaosIT {
                 Double.parseDouble(System.getProperty("chaos.minutes", "2")),
                 Long.getLong("chaos.seed", 1),
                 Integer.getInteger("chaos.nodes", 3),
-                kinds(System.getProperty("chaos.kinds", "")),
+                selectedKinds(),
                 Boolean.getBoolean("chaos.tls"),
                 Optional.ofNullable(System.getProperty("chaos.from")).map(ReleasedJars::of));
         Path jar = Path.of(System.getProperty("queue.jar"));
@@ -54,6 +54,14 @@ class ChaosIT {
         assertThat(report.invalid())
                 .as("INVALID, seed %d: the run is inconclusive", settings.seed())
                 .isEmpty();
+    }
+
+    /** A run goes on until it has had every operator step, so {@code -Dchaos.steps} shortens it by naming a few. */
+    private static Set<FaultKind> selectedKinds() {
+        Set<FaultKind> selected = kinds(System.getProperty("chaos.kinds", ""));
+        Set<FaultKind> steps = kinds(System.getProperty("chaos.steps", ""));
+        selected.removeIf(kind -> kind.isStep() && !steps.contains(kind));
+        return selected;
     }
 
     /** Parses a list such as {@code MOVE,KILL_LEADER}; an empty list selects all kinds. */
