@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -61,6 +62,7 @@ class DeletedFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void emptiedDirectoryFailsTheNode() throws Exception {
         for (Path file : files("")) {
             if (!file.toString().endsWith(".tmp")) { // the node may be about to rename it

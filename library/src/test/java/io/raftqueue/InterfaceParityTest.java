@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * operation, option or statistic must be exposed in both, or listed here with a reason.
  */
 @Tag("deterministic")
+@Tag("gate")
 class InterfaceParityTest {
     /** Methods, keyed by the reason for the exemption. */
     private static final Map<String, List<String>> JAVA_ONLY = Map.of(

@@ -59,6 +59,7 @@ class MetricTest {
 
     /** A registry that publishes steps would report the history as a burst of new messages. */
     @Test
+    @Tag("gate")
     void countersExcludeTheHistoryBeforeARestart(@TempDir Path directory) throws Exception {
         try (RaftNode node =
                 RaftNode.builder().standalone().directory(directory).start()) {

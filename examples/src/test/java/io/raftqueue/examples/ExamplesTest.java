@@ -63,6 +63,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Tag("gate")
     void threeEqualNodesShareOneQueue() throws Exception {
         assertThat(outputOf(() -> ThreeNodes.run(directory)))
                 .contains(
@@ -73,6 +74,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Tag("gate")
     void nodesShareTheChannelsOfTheirApplications() throws Exception {
         assertThat(outputOf(() -> OwnStack.run(directory)))
                 .contains("node03 took: hello over JGroups", "members of jgroups-raft: [node01, node02, node03]");
@@ -112,6 +114,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Tag("gate")
     void gracefulShutdownFinishesRunningHandlers() throws Exception {
         // Enough for several seconds of work, in case the signal is late.
         List<String> orders = sendOrders(50_000, Duration.ofHours(1));

@@ -33,6 +33,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator's daily work in JConsole, on a real node. */
@@ -106,6 +107,7 @@ class ConsoleTest {
     }
 
     @Test
+    @Tag("gate")
     void everyOperationWorksWithThePrefilledValuesOrSaysWhatToEnter() throws JMException {
         fail("a", "no customer");
         var softly = new SoftAssertions();

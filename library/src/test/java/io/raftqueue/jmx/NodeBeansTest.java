@@ -35,6 +35,7 @@ import javax.management.remote.JMXConnectorServer;
 import javax.management.remote.JMXConnectorServerFactory;
 import javax.management.remote.JMXServiceURL;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The beans of a node and its queues, as a JMX console sees them. */
@@ -402,6 +403,7 @@ class NodeBeansTest {
     }
 
     @Test
+    @Tag("gate")
     void consoleNeedsNoLibraryClasses() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));

@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -239,6 +240,7 @@ class ReleasedDirectoriesTest {
     /** The directory has format 3. It remembers its engine, so the case with a snapshot leaves the option out. */
     @ParameterizedTest
     @MethodSource("directoriesOnJGroups")
+    @Tag("gate")
     void aDirectoryOnTheShippedStack(String release, String kind) throws Exception {
         RaftNodeBuilder builder =
                 kind.equals("log") ? RaftNode.builder().engine(Engine.JGROUPS_RAFT) : RaftNode.builder();
@@ -250,6 +252,7 @@ class ReleasedDirectoriesTest {
     /** The directory has format 4. */
     @ParameterizedTest
     @MethodSource("directoriesOnJGroups")
+    @Tag("gate")
     void aDirectoryOnAnOwnStack(String release, String kind) throws Exception {
         RaftNodeBuilder builder = RaftNode.builder().jgroupsStack("released/" + release + "-stack.xml");
         try (RaftNode node = open(release + "-own-stack-" + kind, builder)) {
@@ -260,6 +263,7 @@ class ReleasedDirectoriesTest {
     /** The node was stopped while it moved 200 dead letters. The snapshot has the first steps, and the log some more. */
     @ParameterizedTest
     @ReleasesSince("2b8e069f")
+    @Tag("gate")
     void aRunningRedriveContinuesToItsEnd(String release) throws Exception {
         try (RaftNode node = open(release + "-redrive")) {
             DeadLetters<Integer> dead = node.queue("orders", Integer.class).deadLetters();

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -195,6 +196,7 @@ class CertsCommandTest {
     /** Issues a certificate with the openssl commands from the manual instead of {@code queue certs}. */
     @Test
     @DisabledOnOs(OS.WINDOWS)
+    @Tag("gate")
     void documentedOpensslCommandsIssueNodeCertificate() throws Exception {
         Prerequisites.require(hasOpenssl(), "openssl");
         certs("-cluster=shop", "node01=host1");

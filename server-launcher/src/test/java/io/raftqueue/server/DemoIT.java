@@ -24,6 +24,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("slow")
     void onceVerifiesResponsesAndCleansUp() throws Exception {
         NodeProcess demo = processes.start("demo --once", Map.of(), ARABIC);
 

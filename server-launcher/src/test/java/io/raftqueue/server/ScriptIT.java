@@ -142,6 +142,7 @@ class ScriptIT {
 
     /** The archive is built by {@code mvn package}. */
     @Test
+    @Tag("gate")
     void archiveRunsWhereverItIsUnpacked() throws Exception {
         String name = "raftqueue-" + DistTest.version();
         Path parent = Files.createDirectory(workingDirectory.resolve("my programs"));

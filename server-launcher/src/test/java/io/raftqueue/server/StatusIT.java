@@ -53,6 +53,7 @@ class StatusIT {
     }
 
     @Test
+    @Tag("gate")
     void nodeWaitingToJoinGivesExitCodeOne() throws Exception {
         int http = processes.freePort();
         processes

@@ -154,6 +154,7 @@ class ModesTest {
     }
 
     @Test
+    @Tag("gate")
     void aMemberUsesItsSslBundleAndIsReadyWithItsCluster() throws Exception {
         String members = "node01=localhost:%d,node02=localhost:%d".formatted(FreePorts.one(), FreePorts.one());
         var authority = new TestAuthority("shop");
@@ -184,6 +185,7 @@ class ModesTest {
     }
 
     @Test
+    @Tag("gate")
     void aClientStartsBeforeItsClusterAndAppliesSettingsBeforeItListens() throws Exception {
         String address = "localhost:" + FreePorts.one();
         RaftNode node = applications.closeLater(RaftNode.temporary());

@@ -35,6 +35,7 @@ class ClusterLeasesTest {
     Path directory;
 
     @Test
+    @Tag("gate")
     void expiredLeaseWakesWorkerOnAnotherNode() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).configure(settings -> settings.lease(SHORT));
@@ -69,6 +70,7 @@ class ClusterLeasesTest {
     }
 
     @Test
+    @Tag("gate")
     void restartedNodeLeasesAndAcksWhileAPeerIsDown() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).sendAll(List.of("a", "b"));

@@ -151,6 +151,7 @@ class ClusterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void stoppedLeaderTransfersLeadership() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("before");
@@ -165,6 +166,7 @@ class ClusterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void callsTimeOutWithoutQuorumAndReportTheirOutcome() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
@@ -186,6 +188,7 @@ class ClusterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void allNodesRestartInAnyOrder() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             for (int i = 0; i < 50; i++) {

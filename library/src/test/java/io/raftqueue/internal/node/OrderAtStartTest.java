@@ -8,12 +8,14 @@ import io.raftqueue.SendOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the order of sends submitted before the cluster has formed. */
 class OrderAtStartTest {
     @Test
+    @Tag("gate")
     void aPlainSendStaysBehindAKeyedOneWhenTheClusterFormsLate(@TempDir Path directory) throws InterruptedException {
         try (var cluster = new ClusterFixture(directory, 3)) {
             cluster.start(1);

@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -187,6 +188,7 @@ class PipeliningTest {
 
     @ParameterizedTest
     @CsvSource({"false, 10, 1", "false, 0, 0", "true, 10, 0"})
+    @Tag("gate")
     void aWorkerThatWaitsForTheNetworkAdvisesPipeliningOnce(boolean pipelined, int roundTripMillis, int lines) {
         var clock = new ManualClock();
         var replica = new InMemoryReplica(SingleNodeFixture.options(1_000), clock) {

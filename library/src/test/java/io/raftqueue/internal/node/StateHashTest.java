@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ class StateHashTest {
     Path directory;
 
     @Test
+    @Tag("gate")
     void membersShowEqualHashesAtEqualIndexAndAnotherOneAfterTheNextMessage() {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             long first = cluster.queue(1).send("a");
@@ -32,6 +34,7 @@ class StateHashTest {
     }
 
     @Test
+    @Tag("gate")
     void aMemberThatComesBackFromASnapshotShowsTheSameHash() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("a");

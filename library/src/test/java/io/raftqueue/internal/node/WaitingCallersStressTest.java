@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,6 +30,7 @@ class WaitingCallersStressTest {
     private final AtomicBoolean stopped = new AtomicBoolean();
 
     @Test
+    @Tag("gate")
     void everyMessageReachesExactlyOneCaller() throws Exception {
         try (var fixture = new SingleNodeFixture()) {
             ExecutorService takers = Executors.newCachedThreadPool();

@@ -21,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -151,6 +152,7 @@ class WorkerBatchesTest extends SingleNodeTestBase {
 
     /** The fill time can expire at any moment, even between checking whether to start and requesting more messages. */
     @Test
+    @Tag("gate")
     void batchStartsWheneverItsFillTimeExpires() {
         for (int i = 0; i < 600; i++) {
             var started = new CompletableFuture<Void>();

@@ -80,51 +80,59 @@ class ReleasedHistoriesTest {
         "5, 6, 5, 58b9c9d1-e92b3de0",
         "5, 7, 5, b1bb02d7-fefe9867",
         "5, 8, 5, 42f81cf1-da506d6f",
-        "5, 11, 60, 77b761c4-34e7eace",
-        "5, 12, 60, 45948d9b-b82c66d9",
-        "5, 13, 60, 97a0881a-fd2ac745",
-        "5, 14, 60, f190d83b-6f925f0e",
-        "5, 21, 4000, b0b48361-c5452f82",
-        "5, 22, 4000, 69ad41a5-d436e60c",
         "6, 1, 5, 28d07d07-1c85ee39",
         "6, 2, 5, 8555323f-b4936e2a",
         "6, 3, 5, ad1e8736-e69d6079",
         "6, 4, 5, c8d54c37-c26e839c",
-        "6, 11, 60, c3b0af07-83d5e151",
-        "6, 12, 60, d08f6be1-c43ced1f",
-        "6, 21, 4000, 415aaf7e-91810378",
-        "6, 22, 4000, 89f20cc5-072e9125",
         "7, 1, 5, 55413a94-a6da0d9b",
         "7, 2, 5, e7b69ad7-b7209889",
         "7, 3, 5, d340ea8d-314cb855",
         "7, 4, 5, 897890b9-f9580ed5",
         "7, 5, 5, a203dfdf-5d20de93",
         "7, 6, 5, 0b8a49fa-4e8be54e",
+        "8, 1, 5, c9059e14-3f684fa8",
+        "8, 2, 5, 678d290f-7a6e1008",
+        "8, 3, 5, 06f0bf05-c0b6486a",
+        "8, 4, 5, e42b4d0c-77866ff0",
+        "9, 1, 5, 8c4dc00c-9fa0dbcf",
+        "9, 2, 5, 145b8098-67594772",
+        "9, 3, 5, 3f77bd62-96be4c85",
+        "9, 4, 5, 45c90745-8d1ee4ad",
+    })
+    void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
+        assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5, 11, 60, 77b761c4-34e7eace",
+        "5, 12, 60, 45948d9b-b82c66d9",
+        "5, 13, 60, 97a0881a-fd2ac745",
+        "5, 14, 60, f190d83b-6f925f0e",
+        "5, 21, 4000, b0b48361-c5452f82",
+        "5, 22, 4000, 69ad41a5-d436e60c",
+        "6, 11, 60, c3b0af07-83d5e151",
+        "6, 12, 60, d08f6be1-c43ced1f",
+        "6, 21, 4000, 415aaf7e-91810378",
+        "6, 22, 4000, 89f20cc5-072e9125",
         "7, 11, 60, 9cf63560-c5417ce3",
         "7, 12, 60, 7bd96b84-2a1010a7",
         "7, 13, 60, bf1713f4-d494643f",
         "7, 14, 60, a5fae885-c06dea13",
         "7, 21, 4000, 133019dc-62f2527a",
         "7, 22, 4000, d518e3a1-bc7667d7",
-        "8, 1, 5, c9059e14-3f684fa8",
-        "8, 2, 5, 678d290f-7a6e1008",
-        "8, 3, 5, 06f0bf05-c0b6486a",
-        "8, 4, 5, e42b4d0c-77866ff0",
         "8, 11, 60, 6d4a7941-562d0654",
         "8, 12, 60, a2991541-42de94b3",
         "8, 21, 4000, 153c7800-819ecfcd",
         "8, 22, 4000, 591eb2b6-d008e1e5",
-        "9, 1, 5, 8c4dc00c-9fa0dbcf",
-        "9, 2, 5, 145b8098-67594772",
-        "9, 3, 5, 3f77bd62-96be4c85",
-        "9, 4, 5, 45c90745-8d1ee4ad",
         "9, 11, 60, 5efe693a-e35cb1e0",
         "9, 12, 60, be70fd2b-b3781dcc",
         "9, 21, 4000, 1944e310-840a1b77",
         "9, 22, 4000, 17130ca7-5f475f10",
     })
-    void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
-        assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
+    @Tag("gate")
+    void replayOfLargeBatchesMatchesTheRelease(int level, long seed, int size, String checksums) {
+        replayMatchesTheRelease(level, seed, size, checksums);
     }
 
     @ParameterizedTest

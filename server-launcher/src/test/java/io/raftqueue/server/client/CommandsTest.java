@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +146,7 @@ class CommandsTest {
     }
 
     @Test
+    @Tag("gate")
     void sendKeepsOrderAndSkipsLeadingLines() {
         String lines = IntStream.rangeClosed(1, 2_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
@@ -180,6 +182,7 @@ class CommandsTest {
     }
 
     @Test
+    @Tag("gate")
     void rejectedBatchReportsLinesAndHowToResume() {
         String lines = IntStream.rangeClosed(1, 1_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
@@ -234,6 +237,7 @@ class CommandsTest {
     }
 
     @Test
+    @Tag("gate")
     void tailShowsNewestAfterOthersWereConsumed() {
         queueWithStdin(
                 IntStream.rangeClosed(1, 60).mapToObj(i -> i + "\n").collect(Collectors.joining()), "send", "tail");

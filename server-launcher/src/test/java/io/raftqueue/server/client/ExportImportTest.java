@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ class ExportImportTest extends ProxiedNodeFixture {
 
     /** The Base64 of the largest message is longer than the strings that Jackson accepts by default. */
     @Test
+    @Tag("gate")
     void largestMessageReachesTheNode() {
         String large = line("ready", "\"payloadBase64\":\"" + "AAAA".repeat((16 << 20) / 3) + "\"");
 
@@ -64,6 +66,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     }
 
     @Test
+    @Tag("gate")
     void settingsTravelOnRequest(@TempDir Path directory) throws IOException, InterruptedException {
         QueueSettings original =
                 QueueSettings.DEFAULTS.maxMessages(1).maxDeliveries(7).delay(Duration.ofHours(1));
@@ -84,6 +87,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     }
 
     @Test
+    @Tag("gate")
     void longerTimeToLiveReachesImportedMessagesThatHadTheQueues(@TempDir Path directory)
             throws IOException, InterruptedException {
         Path first = directory.resolve("first");
@@ -118,6 +122,7 @@ class ExportImportTest extends ProxiedNodeFixture {
 
     /** With the salt of the new cluster, it would get the ID of that cluster's own first message. */
     @Test
+    @Tag("gate")
     void movedDeadLetterKeepsItsSqsMessageId(@TempDir Path directory) throws IOException, InterruptedException {
         String original;
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -210,6 +211,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     }
 
     @Test
+    @Tag("gate")
     void aMovedDeadLetterWithFullHeadersCanBeImportedAndMoved(@TempDir Path directory) throws Exception {
         var full = SendOptions.none().header("h", "x".repeat(65_510));
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {

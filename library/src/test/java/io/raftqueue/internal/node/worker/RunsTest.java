@@ -42,6 +42,7 @@ class RunsTest {
         "4, 8, 1, 1000, 2500",
         "1, 1, 100, 100, 50000"
     })
+    @Tag("gate")
     void orderedHandlersDoNotWaitForTheNetwork(
             int groups, int concurrency, int batchSize, int handlingMicros, int minPerSecond) {
         queue.groups = groups;
