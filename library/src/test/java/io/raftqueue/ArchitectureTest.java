@@ -422,6 +422,7 @@ class ArchitectureTest {
                         "io.raftqueue.codec..",
                         INTERNAL + "access..",
                         INTERNAL + "command..",
+                        INTERNAL + "settings..",
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
                         INTERNAL + "wire..",

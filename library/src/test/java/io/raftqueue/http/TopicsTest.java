@@ -23,6 +23,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.replica.status.DropMonitor;
+import io.raftqueue.internal.spi.InternalNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -419,5 +420,28 @@ class TopicsTest {
                     .asString()
                     .startsWith("WARN subscriber " + emails + " of topic " + name + " is full");
         }
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("providers")
+    void workersAreReportedOnceWhenTheirQueueBecomesATopic(QueueProvider provider) throws Exception {
+        try (var log = new LoggedLines("io.raftqueue.internal.node");
+                RaftQueue<String> queue = provider.queue(name, PayloadCodec.string())) {
+            for (int i = 0; i < 3; i++) {
+                queue.subscribe(1, delivery -> {});
+            }
+            assertThat(queue.size()).isZero();
+            orders.addSubscription(Subscription.of(billing));
+            assertThat(queue.size()).isZero(); // a client would otherwise learn it at the end of its long poll
+
+            List<String> lines = new ArrayList<>();
+            await().until(() -> lines.addAll(
+                    log.drain().stream().filter(line -> line.contains(name)).toList()));
+            assertThat(lines).singleElement().asString().contains(name + " is a topic", billing);
+            assertThat(InternalNode.behind(provider).topicsWithWorkers()).containsExactly(name);
+            await().untilAsserted(() ->
+                    assertThat(get("/overview").path("troubles").toString()).contains("topic-consumed", billing));
+        }
+        assertThat(InternalNode.behind(provider).topicsWithWorkers()).isEmpty();
     }
 }

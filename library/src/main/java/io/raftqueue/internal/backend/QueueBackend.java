@@ -137,6 +137,11 @@ public interface QueueBackend extends AutoCloseable {
     @Nullable
     ReplicatedQueueStats queueStats(String queue);
 
+    /** Like {@link #queueStats}, for diagnostics: a client's may be seconds old, and rarely cost a request. */
+    default @Nullable ReplicatedQueueStats recentQueueStats(String queue) {
+        return queueStats(queue);
+    }
+
     /** Returns the stats of all queues as applied here. Never blocks. */
     List<ReplicatedQueueStats> allQueueStats();
 

@@ -8,6 +8,8 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /**
@@ -15,6 +17,9 @@ import java.util.UUID;
  * unknown settings are skipped, and the fields of level 7 are included only if {@code extended} is set.
  */
 public final class QueueStatsCodec {
+    /** Marks a topic in the list of settings, where released clients skip it. No {@link Setting} has this number. */
+    private static final long TOPIC_MARKER = 1_000;
+
     private QueueStatsCodec() {}
 
     /**
@@ -48,7 +53,10 @@ public final class QueueStatsCodec {
                     .putVarint(deliveries.prioritized())
                     .putVarint(deliveries.tokens());
         }
-        out.putVarint(stats.settings().values().size());
+        out.putVarint(stats.settings().values().size() + (stats.isTopic() ? 1L : 0));
+        if (stats.isTopic()) {
+            out.putVarint(TOPIC_MARKER).putVarint(1);
+        }
         stats.settings()
                 .values()
                 .forEach((setting, value) -> out.putVarint(setting.number()).putVarint(value));
@@ -72,6 +80,7 @@ public final class QueueStatsCodec {
     }
 
     public static ReplicatedQueueStats read(WireReader in, boolean extended) {
+        Set<Long> otherNumbers = new TreeSet<>();
         return new ReplicatedQueueStats(
                 in.getString(Name.MAX_LENGTH, "queue name"),
                 in.getNumber("queue uid"),
@@ -100,24 +109,28 @@ public final class QueueStatsCodec {
                         0,
                         false,
                         false),
-                extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
+                extended ? settings(in, otherNumbers).readDeadLetterQueue(in) : settingsOfVersion1(in, otherNumbers),
                 QueueMetadata.NONE,
                 List.of(),
-                TopicStats.NONE);
+                otherNumbers.contains(TOPIC_MARKER) ? TopicStats.UNLISTED : TopicStats.NONE);
     }
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */
-    private static ReplicatedQueueStats.Settings settingsOfVersion1(WireReader in) {
-        return settings(in).with(Collections.singletonMap(Setting.RATE_MESSAGES, 0L));
+    private static ReplicatedQueueStats.Settings settingsOfVersion1(WireReader in, Set<Long> otherNumbers) {
+        return settings(in, otherNumbers).with(Collections.singletonMap(Setting.RATE_MESSAGES, 0L));
     }
 
-    private static ReplicatedQueueStats.Settings settings(WireReader in) {
+    /** @param otherNumbers receives the numbers that are no settings of this release */
+    private static ReplicatedQueueStats.Settings settings(WireReader in, Set<Long> otherNumbers) {
         Map<Setting, Long> values = new EnumMap<>(Setting.class);
         for (int remaining = in.getCount(0, Integer.MAX_VALUE, 2, "number of settings"); remaining > 0; remaining--) {
-            Setting setting = Setting.of(in.getNumber("setting"));
+            long number = in.getNumber("setting");
+            Setting setting = Setting.of(number);
             long value = in.getNumber("value of a setting");
             if (setting != null) {
                 values.put(setting, value);
+            } else {
+                otherNumbers.add(number);
             }
         }
         return ReplicatedQueueStats.Settings.INITIAL.with(values);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused messages rejected because the queue was full
  * @param metadata not sent to clients
  * @param redrives the newest first; sent to clients only on request
- * @param topic likewise
+ * @param topic likewise, except for whether the queue is a topic
  * @param outcomes not sent to clients
  */
 public record ReplicatedQueueStats(
@@ -349,9 +349,9 @@ public record ReplicatedQueueStats(
         return settings().get(Setting.KEEP_OUTCOMES) > 0;
     }
 
-    /** Whether the queue forwards its sends instead of storing them. Always false on a client. */
+    /** Whether the queue forwards its sends instead of storing them. */
     public boolean isTopic() {
-        return !topic.subscribers().isEmpty();
+        return topic.isTopic();
     }
 
     /** Whether the queue has reached its message limit or its byte limit. */

@@ -11,13 +11,26 @@ import java.util.List;
  * @param published the messages that it accepted and did not store, without duplicates
  * @param unmatched those of them that matched no filter
  * @param subscribers sorted by queue; empty unless the queue is a topic
+ * @param isTopic whether the queue has subscriptions, even if they are {@link #UNLISTED}
  */
-public record TopicStats(long published, long unmatched, List<SubscriberStats> subscribers) {
+public record TopicStats(long published, long unmatched, List<SubscriberStats> subscribers, boolean isTopic) {
     /** Of a queue that is no topic. */
     public static final TopicStats NONE = new TopicStats(0, 0, List.of());
 
+    /** Of a topic as a client sees it. The subscriptions are too large to be part of every response. */
+    static final TopicStats UNLISTED = new TopicStats(0, 0, List.of(), true);
+
+    public TopicStats(long published, long unmatched, List<SubscriberStats> subscribers) {
+        this(published, unmatched, subscribers, !subscribers.isEmpty());
+    }
+
     public TopicStats {
         subscribers = List.copyOf(subscribers);
+    }
+
+    /** Returns the names of the subscribers. */
+    public List<String> queues() {
+        return subscribers.stream().map(SubscriberStats::queue).toList();
     }
 
     /** Whether both have subscriptions of the same queues. */

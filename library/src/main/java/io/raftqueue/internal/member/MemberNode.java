@@ -102,6 +102,11 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
+    public boolean hasWaitingConsumers(String queue) {
+        return super.hasWaitingConsumers(queue) || clientService().hasWaitingClients(queue);
+    }
+
+    @Override
     public synchronized ClientService clientService() {
         ClientService service = clientService;
         if (service == null) {

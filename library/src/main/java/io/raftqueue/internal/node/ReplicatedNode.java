@@ -99,6 +99,7 @@ public abstract class ReplicatedNode implements InternalNode {
     protected final MovedCounts movedCounts;
     final AckResults results = new AckResults(this);
     final OutcomeCalls outcomes = new OutcomeCalls(this);
+    final EffectWarnings warnings = new EffectWarnings(this);
     final Traces traces;
 
     final Workers workers;
@@ -260,6 +261,16 @@ public abstract class ReplicatedNode implements InternalNode {
     @Override
     public boolean owns(RaftQueue<?> queue) {
         return queue instanceof ReplicatedQueue<?> own && own.node == this;
+    }
+
+    @Override
+    public List<String> topicsWithWorkers() {
+        return workers.queues().stream().filter(warnings::isTopic).sorted().toList();
+    }
+
+    @Override
+    public boolean hasWaitingConsumers(String queue) {
+        return consumers.callerCount(queue) > 0;
     }
 
     @Override

@@ -396,6 +396,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private <R extends @Nullable Object> Caller<R> enter(FetchMode mode, Caller<R> caller, long waitNanos) {
         node.consumers.enter(name, mode.leases() ? mode.named(view.consumer.get()) : mode, caller, waitNanos);
+        node.warnings.onReceiving(name);
         return caller;
     }
 

@@ -194,6 +194,7 @@ final class ReplicatedRawQueues implements RawQueues {
         boolean pipelined = stats != null && stats.settings().get(Setting.PIPELINED_RECEIVES) == 1;
         FetchMode.Runs runs = pipelined ? FetchMode.Runs.OF_GROUPS : FetchMode.Runs.NONE;
         node.consumers.enter(queue, mode.named(consumer).timestamped().withRuns(runs), caller, wait.toNanos());
+        node.warnings.onReceiving(queue);
         return caller;
     }
 

@@ -85,6 +85,15 @@ public interface InternalNode extends RaftNode {
     int queueCount();
 
     /**
+     * Returns the topics on which this node or client has workers, sorted by name. Such a worker gets no new messages. A client
+     * learns within about ten seconds that a queue has become a topic.
+     */
+    List<String> topicsWithWorkers();
+
+    /** Whether a consumer waits on this node for a message of the queue, through any interface. */
+    boolean hasWaitingConsumers(String queue);
+
+    /**
      * Returns the changes after a version, or all queues if the node does not track changes.
      *
      * @param version that of the previous result, or 0 for all queues
@@ -155,7 +164,7 @@ public interface InternalNode extends RaftNode {
 
     /** Whether the queue has subscriptions. */
     default boolean isTopic(String queue) {
-        return !topic(queue).subscribers().isEmpty();
+        return topic(queue).isTopic();
     }
 
     /** Like {@link #topic}, with the state of each subscriber. */

@@ -97,6 +97,16 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public List<String> topicsWithWorkers() {
+        return inner == null ? List.of() : inner.topicsWithWorkers();
+    }
+
+    @Override
+    public boolean hasWaitingConsumers(String queue) {
+        return inner != null && inner.hasWaitingConsumers(queue);
+    }
+
+    @Override
     public int queueCount() {
         return queues().size();
     }

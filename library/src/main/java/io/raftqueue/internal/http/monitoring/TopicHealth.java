@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.monitoring;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.command.SubscriberReport;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.spi.InternalNode;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,6 +21,9 @@ final class TopicHealth {
     private final Map<String, List<SubscriberReport>> byTopic = new LinkedHashMap<>();
     private final Set<String> fullSubscribers = new HashSet<>();
 
+    /** The topics for whose messages a consumer waits on this node. */
+    private final List<String> consumed = new ArrayList<>();
+
     private TopicHealth() {}
 
     static TopicHealth of(InternalNode node, List<QueueStats> queues) {
@@ -28,6 +32,9 @@ final class TopicHealth {
             List<SubscriberReport> subscribers = node.subscribers(queue.name());
             if (!subscribers.isEmpty()) {
                 topics.byTopic.put(queue.name(), subscribers);
+                if (node.hasWaitingConsumers(queue.name())) {
+                    topics.consumed.add(queue.name());
+                }
                 subscribers.stream()
                         .filter(SubscriberReport::full)
                         .forEach(full -> topics.fullSubscribers.add(full.stats().queue()));
@@ -50,7 +57,7 @@ final class TopicHealth {
         return isTopic(queue) || fullSubscribers.contains(queue.name());
     }
 
-    /** Returns an issue for each of the first subscribers that block, and then for those that drop. */
+    /** Returns an issue for each of the first subscribers that block, then for those that drop, and for consumed topics. */
     List<HealthIssue> issues() {
         var found = new ArrayList<HealthIssue>();
         byTopic.forEach((topic, subscribers) -> subscribers.stream()
@@ -66,7 +73,21 @@ final class TopicHealth {
                     "Further subscribers block or drop: " + more,
                     "The list of queues marks their topics."));
         }
+        consumed.stream().limit(MAX_ISSUES).map(this::consumerIssue).forEach(found::add);
         return found;
+    }
+
+    private HealthIssue consumerIssue(String topic) {
+        List<String> subscribers = byTopic.getOrDefault(topic, List.of()).stream()
+                .map(each -> each.stats().queue())
+                .toList();
+        return new HealthIssue(
+                "topic-consumed",
+                false,
+                "A consumer waits on topic " + topic,
+                "Queue " + Effects.ofReceiving(topic, subscribers) + ".",
+                List.of(topic),
+                0);
     }
 
     private static HealthIssue issue(String topic, SubscriberReport subscriber) {

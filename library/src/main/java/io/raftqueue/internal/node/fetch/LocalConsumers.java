@@ -95,7 +95,7 @@ public final class LocalConsumers {
         return waitQueues.size();
     }
 
-    /** Returns the number of callers that have no result from this queue yet. For tests. */
+    /** Returns the number of callers that have no result from this queue yet. */
     public int callerCount(String queue) {
         return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::size).sum();
     }

@@ -98,6 +98,10 @@ final class HandlingWorker<T> implements Worker {
         this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos(), workers.quarantine);
     }
 
+    String queueName() {
+        return queue.name();
+    }
+
     // Events
 
     @FunctionalInterface

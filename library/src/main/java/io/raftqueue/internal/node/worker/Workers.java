@@ -18,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The workers of one node or client, and the threads that they share. Thread-safe. */
@@ -90,6 +91,11 @@ public final class Workers {
         }
         worker.start();
         return worker;
+    }
+
+    /** Returns the queues that have a worker. */
+    public Set<String> queues() {
+        return owners.keySet().stream().map(HandlingWorker::queueName).collect(Collectors.toSet());
     }
 
     /** Restarts all workers, which an error may have left inconsistent. Their running handlers are not affected. */

@@ -79,6 +79,10 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     /** Reading stats older than this triggers a refresh. */
     private static final long MAX_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** Longer than a long poll, after which the stats of its queues are refreshed anyway. */
+    private static final long MAX_RECENT_STATS_AGE_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(QueueWatcher.POLL_MILLIS + 2_000);
+
     private final String name;
     private final Duration deadline;
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
@@ -391,7 +395,16 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     @Override
     public @Nullable ReplicatedQueueStats queueStats(String queue) {
-        if (queues.isOlder(queue, clock.nanoTime() - MAX_STATS_AGE_NANOS)) {
+        return cachedStats(queue, MAX_STATS_AGE_NANOS);
+    }
+
+    @Override
+    public @Nullable ReplicatedQueueStats recentQueueStats(String queue) {
+        return cachedStats(queue, MAX_RECENT_STATS_AGE_NANOS);
+    }
+
+    private @Nullable ReplicatedQueueStats cachedStats(String queue, long maxAgeNanos) {
+        if (queues.isOlder(queue, clock.nanoTime() - maxAgeNanos)) {
             refresh(queue);
         }
         return queues.stats(queue);

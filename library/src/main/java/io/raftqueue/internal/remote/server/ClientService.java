@@ -49,6 +49,7 @@ public final class ClientService implements ClientEndpoint {
     private final ClusterMember member;
     private final Executor readers;
     private final Responses responses;
+    private final WaitingClients waiting;
     private final ClientWrites writes;
     private final LongPolls longPolls;
     private final OutcomeRequests outcomes;
@@ -69,7 +70,7 @@ public final class ClientService implements ClientEndpoint {
         this.member = member;
         this.readers = readers;
         this.responses = new Responses(backend, member, readers);
-        var waiting = new WaitingClients(backend, timer);
+        this.waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
         this.outcomes = new OutcomeRequests(
@@ -79,6 +80,11 @@ public final class ClientService implements ClientEndpoint {
     @Override
     public void verifyPutBacks() {
         writes.putBacks.enable();
+    }
+
+    /** Whether a long poll waits for a message of the queue. */
+    public boolean hasWaitingClients(String queue) {
+        return waiting.waitsFor(queue);
     }
 
     /** Returns the deadline for a call to the backend that starts now. */

@@ -89,6 +89,10 @@ final class WaitingClients {
         backend.onArrival(this::wake);
     }
 
+    boolean waitsFor(String queue) {
+        return waitQueues.containsKey(queue);
+    }
+
     /** Adds a waiter, unless it has already left. */
     void enter(Waiter waiter) {
         List<Turn> started = new ArrayList<>(1);

@@ -5,6 +5,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;
@@ -98,10 +99,7 @@ public interface QueueClient extends AutoCloseable {
     /** Returns why a consumer gets no new messages from this queue, or null unless it is known to be a topic. */
     default @Nullable String topicHint(String queue) throws InterruptedException {
         List<String> subscribers = subscribers(queue);
-        return subscribers.isEmpty()
-                ? null
-                : queue + " is a topic, so it gets no new messages: receive them from one of its subscribers ("
-                        + String.join(", ", subscribers) + "), or add one with \"queue subscribe\"";
+        return subscribers.isEmpty() ? null : Effects.ofReceiving(queue, subscribers);
     }
 
     /** Requeues a dead letter, or the first {@code max} if the id is null. Returns their number. */
