@@ -310,10 +310,9 @@
                 <!-- A mutant that allocates in an endless loop fails early. -->
                 <arg>-Xmx256m</arg>
                 <arg>-XX:CICompilerCount=1</arg>
-                <!-- One scenario of StateModelTest, with redrives, and ten of WorkerModelTest. -->
-                <arg>-Dseed=-1000</arg>
+                <!-- One scenario of StateModelTest, with all features, and ten of WorkerModelTest. -->
+                <arg>-Dseed=0</arg>
                 <arg>-Dseeds=0</arg>
-                <arg>-Dseeds.jobs=0</arg>
                 <arg>-Dworker.seeds=10</arg>
                 <!-- Without RerunPolicy, which would fail a class for all mutants after the first that it kills. -->
                 <arg>-Djunit.jupiter.extensions.autodetection.enabled=true</arg>
