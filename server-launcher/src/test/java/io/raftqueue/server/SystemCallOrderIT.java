@@ -8,6 +8,7 @@ import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import io.raftqueue.internal.consensus.RaftMessageCodec;
+import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.server.faults.SystemCalls;
 import io.raftqueue.server.faults.SystemCalls.Call;
 import io.raftqueue.simulation.Prerequisites;
@@ -85,7 +86,10 @@ class SystemCallOrderIT {
                     payload.position(payload.position() + 16);
                     byte[] message = new byte[payload.getInt()];
                     payload.get(message);
-                    sent.add(new SentMessage(RaftMessageCodec.decode(message).message(), call));
+                    sent.add(new SentMessage(
+                            RaftMessageCodec.decode(new WireReader("message", message))
+                                    .message(),
+                            call));
                 }
             }
         }

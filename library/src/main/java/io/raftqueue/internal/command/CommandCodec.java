@@ -6,7 +6,6 @@ import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.LongConsumer;
@@ -130,11 +129,6 @@ public final class CommandCodec {
         return out.toByteArray();
     }
 
-    /** Returns the length of the array that {@link #encode} would return. */
-    public static int encodedSize(CommandBatch batch) {
-        return Math.toIntExact(size(batch));
-    }
-
     /**
      * Returns an upper bound on the bytes that the command adds to a batch. If the command is too large for any batch,
      * returns some value above {@link #MAX_BATCH_BYTES}.
@@ -174,12 +168,6 @@ public final class CommandCodec {
         return new CommandBatch(level, node, epoch, serial, commands);
     }
 
-    /** Extracts the encoded message (see {@link MessageCodec}) in a slot, without decoding the rest of the batch. */
-    public static byte[] message(byte[] batch, int slot) {
-        ByteSource.Range range = locate(ByteSource.of(batch), slot);
-        return Arrays.copyOfRange(batch, range.from(), range.to());
-    }
-
     /** Returns the position of the message in a slot. Accesses only the head of the batch and three of its ends. */
     public static ByteSource.Range locate(ByteSource batch, int slot) {
         WireReader in = open(batch.bytes(0, Math.min(batch.length(), MAX_BATCH_OVERHEAD)), 0);
@@ -199,15 +187,6 @@ public final class CommandCodec {
             throw in.malformed("a message from byte " + from + " to " + to + " of bodies of " + size + " bytes");
         }
         return new ByteSource.Range(batch.length() - size + from, batch.length() - size + to);
-    }
-
-    /** Returns the number of slots in an encoded batch. */
-    public static int messageCount(byte[] batch) {
-        WireReader in = open(batch, 0);
-        in.skip(16);
-        in.getVarint();
-        in.getVarint();
-        return new Bodies(in, batch).count;
     }
 
     private static WireReader open(byte[] bytes, int from) {
@@ -303,7 +282,7 @@ public final class CommandCodec {
         return messages;
     }
 
-    private static long size(CommandBatch batch) {
+    static long size(CommandBatch batch) {
         long size = 1L
                 + 16
                 + WireWriter.varintSize(batch.epoch())

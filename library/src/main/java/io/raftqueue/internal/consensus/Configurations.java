@@ -36,10 +36,6 @@ final class Configurations {
         return newestIndex;
     }
 
-    long oldestIndex() {
-        return byIndex.isEmpty() ? 0 : byIndex.firstKey();
-    }
-
     /** Returns the configuration before the newest one, or null. */
     @Nullable
     Configuration beforeNewest() {

@@ -86,11 +86,6 @@ public final class RaftMessageCodec {
 
     private RaftMessageCodec() {}
 
-    /** Encodes an envelope. */
-    public static byte[] encode(Envelope envelope) {
-        return encodeParts(envelope).join();
-    }
-
     /** Encodes an envelope without copying the payloads of large entries. */
     public static ByteParts encodeParts(Envelope envelope) {
         RaftMessage m = envelope.message();
@@ -108,15 +103,6 @@ public final class RaftMessageCodec {
         out.putLong(m.term());
         MESSAGES.write(tag, m, out);
         return out.toParts();
-    }
-
-    /**
-     * Reads an envelope.
-     *
-     * @throws IllegalArgumentException when the bytes are malformed or of an unknown version
-     */
-    public static Envelope decode(byte[] bytes) {
-        return decode(new WireReader("message", bytes));
     }
 
     /** Reads an envelope from all remaining bytes of {@code in}. */

@@ -84,9 +84,4 @@ public record ServerAddresses(List<ServerAddress> all, boolean https) {
     private static String quotable(String entry) {
         return entry.substring(0, Math.min(MAX_QUOTED_LENGTH, entry.length())).replaceFirst("(?s)([?#]).+", "$1...");
     }
-
-    /** Returns the URLs as a comma-separated list, which parses to equal addresses. */
-    public String urls() {
-        return String.join(",", all.stream().map(ServerAddress::url).toList());
-    }
 }

@@ -8,7 +8,6 @@ public final class CorruptLogException extends LogException {
     private static final long serialVersionUID = 1L;
 
     private final String file;
-    private final long offset;
 
     CorruptLogException(DiskDirectory disk, String file, long offset, String reason) {
         this(disk.path(), file, offset, reason, null);
@@ -23,14 +22,9 @@ public final class CorruptLogException extends LogException {
                         + " acknowledged since. Otherwise see \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md",
                 cause);
         this.file = file;
-        this.offset = offset;
     }
 
     public String file() {
         return file;
-    }
-
-    public long offset() {
-        return offset;
     }
 }

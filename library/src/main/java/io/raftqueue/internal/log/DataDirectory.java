@@ -217,10 +217,6 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    public String path() {
-        return disk.path();
-    }
-
     public NodeIdentity identity() {
         return identity.identity();
     }

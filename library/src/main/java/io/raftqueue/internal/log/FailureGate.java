@@ -14,10 +14,6 @@ final class FailureGate {
     private volatile boolean closed;
     private volatile @Nullable Consumer<Throwable> listener;
 
-    FailureGate(String path) {
-        this(path, false);
-    }
-
     /**
      * @param nonFatal whether a failure affects only the failing call, because this log acknowledges nothing
      */

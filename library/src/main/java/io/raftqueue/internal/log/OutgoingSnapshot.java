@@ -81,10 +81,6 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return file.snapshot().index();
     }
 
-    public long term() {
-        return file.snapshot().term();
-    }
-
     /**
      * Whether the transfer is closed, possibly because the disk is nearly full. The last read may then be incomplete.
      */

@@ -48,10 +48,6 @@ final class ClientSessions {
 
     private int weight;
 
-    int size() {
-        return sessions.size();
-    }
-
     /** Returns the command's original result or a rejection, or null if the command should be applied now. */
     @Nullable
     Result previousResult(ClientCommand command) {

@@ -105,10 +105,6 @@ final class IdempotencyKeys {
         return last.hash();
     }
 
-    int size() {
-        return size;
-    }
-
     /** Reports the heap bytes of each queue that has keys. */
     void forEachHeapUsage(ObjLongConsumer<String> usage) {
         byQueue.values().forEach(keys -> usage.accept(keys.queue, keys.table.heapBytes()));

@@ -15,7 +15,6 @@ import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -237,17 +236,9 @@ public final class QueueState {
         return queues.revalidate(cached);
     }
 
-    /** Returns the takes among the node's cached results. The node may not have read their bodies yet. */
-    public List<Result.Taken> cachedTakes(UUID node) {
-        return cachedTakes(sessions.get(node));
-    }
-
-    /** Like {@link #cachedTakes(UUID)} for the state in a snapshot, whose queues are not read. */
+    /** Returns the takes among a node's cached results in a snapshot. The node may not have read their bodies yet. */
     public static List<Result.Taken> cachedTakes(WireReader snapshot, UUID node) {
-        return cachedTakes(StateSnapshot.readUpToSessions(snapshot).get(node));
-    }
-
-    private static List<Result.Taken> cachedTakes(@Nullable Session session) {
+        Session session = StateSnapshot.readUpToSessions(snapshot).get(node);
         List<Result.Taken> takes = new ArrayList<>();
         for (Result result : session == null ? List.<Result>of() : session.cachedResults()) {
             takes.addAll(result.takes());
@@ -285,11 +276,6 @@ public final class QueueState {
     /** Returns the stats of all queues, sorted by name. */
     public List<ReplicatedQueueStats> allStats() {
         return queues.all().stream().map(QueueData::stats).toList();
-    }
-
-    /** Returns up to {@code limit} ready messages, in id order starting at {@code fromId}. */
-    public List<StoredMessage> waiting(String queue, long fromId, int limit) {
-        return messages(queue, EnumSet.of(StoredState.READY), fromId, limit);
     }
 
     /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */

@@ -122,14 +122,6 @@ public final class NodeTls implements AutoCloseable {
     }
 
     /**
-     * Returns the context for peer connections, with mutual authentication. It changes on reload, so get it for each
-     * connection.
-     */
-    public SSLContext members() {
-        return current.members();
-    }
-
-    /**
      * Returns the context for clients, which need no certificate. It changes on reload, so get it for each connection.
      */
     public SSLContext https() {

@@ -54,7 +54,7 @@ class CommandCodecTest {
 
         assertThat(bytes).isEqualTo(objects);
         assertThat(CommandCodec.encode(bytes)).isEqualTo(CommandCodec.encode(objects));
-        assertThat(CommandCodec.encodedSize(bytes)).isEqualTo(CommandCodec.encodedSize(objects));
+        assertThat(CommandCodec.size(bytes)).isEqualTo(CommandCodec.size(objects));
         assertThat(CommandCodec.decode(CommandCodec.encode(bytes))).isEqualTo(objects);
     }
 
@@ -66,12 +66,12 @@ class CommandCodecTest {
                 new Command.SendAll("r", List.of(message("b"), rich("c"))),
                 new Command.Send("q", message("d"))));
 
-        assertThat(CommandCodec.messageCount(bytes)).isEqualTo(4);
-        assertThat(MessageCodec.decode(CommandCodec.message(bytes, 0))).isEqualTo(message("a"));
-        assertThat(MessageCodec.decode(CommandCodec.message(bytes, 1))).isEqualTo(message("b"));
-        assertThat(MessageCodec.decode(CommandCodec.message(bytes, 2))).isEqualTo(rich("c"));
-        assertThat(MessageCodec.decode(CommandCodec.message(bytes, 3))).isEqualTo(message("d"));
-        assertThatThrownBy(() -> MessageCodec.decode(CommandCodec.message(bytes, 4)))
+        assertThat(EncodedBatches.messageCount(bytes)).isEqualTo(4);
+        assertThat(MessageCodec.decode(EncodedBatches.message(bytes, 0))).isEqualTo(message("a"));
+        assertThat(MessageCodec.decode(EncodedBatches.message(bytes, 1))).isEqualTo(message("b"));
+        assertThat(MessageCodec.decode(EncodedBatches.message(bytes, 2))).isEqualTo(rich("c"));
+        assertThat(MessageCodec.decode(EncodedBatches.message(bytes, 3))).isEqualTo(message("d"));
+        assertThatThrownBy(() -> MessageCodec.decode(EncodedBatches.message(bytes, 4)))
                 .isInstanceOf(MalformedBytesException.class)
                 .hasMessageContaining("no slot 4 among 4 messages");
     }
@@ -88,7 +88,6 @@ class CommandCodecTest {
 
         int size = CommandCodec.encode(batch).length;
 
-        assertThat(CommandCodec.encodedSize(batch)).isEqualTo(size);
         assertThat(batch.commands().stream().mapToInt(CommandCodec::encodedSize).sum())
                 .isBetween(size - CommandCodec.MAX_BATCH_OVERHEAD, size + longest.length());
     }
@@ -106,8 +105,8 @@ class CommandCodecTest {
     @Test
     void smallMessageHasAtMostSixteenBytesOfOverhead() {
         Command send = new Command.Send("default", message("x".repeat(100)));
-        int one = CommandCodec.encodedSize(batch(send));
-        int two = CommandCodec.encodedSize(batch(send, send));
+        int one = CommandCodec.encode(batch(send)).length;
+        int two = CommandCodec.encode(batch(send, send)).length;
 
         assertThat(two - one).isLessThanOrEqualTo(100 + 16);
     }

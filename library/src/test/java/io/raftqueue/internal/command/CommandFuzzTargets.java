@@ -40,9 +40,9 @@ public final class CommandFuzzTargets {
 
     /** Also decodes each slot individually, as a take does. */
     private static byte[] command(byte[] bytes) {
-        int slots = CommandCodec.messageCount(bytes);
+        int slots = EncodedBatches.messageCount(bytes);
         for (int slot = 0; slot < slots; slot++) {
-            MessageCodec.decode(CommandCodec.message(bytes, slot));
+            MessageCodec.decode(EncodedBatches.message(bytes, slot));
         }
         return batch(bytes);
     }

@@ -32,8 +32,8 @@ class CommandFuzzTest {
     @Test
     void messagesOfABatchBySlot() {
         fuzz(random -> CommandCodec.encode(batch(random)), bytes -> {
-            for (int slot = 0; slot < Math.min(20, CommandCodec.messageCount(bytes)); slot++) {
-                MessageCodec.decode(CommandCodec.message(bytes, slot));
+            for (int slot = 0; slot < Math.min(20, EncodedBatches.messageCount(bytes)); slot++) {
+                MessageCodec.decode(EncodedBatches.message(bytes, slot));
             }
             return bytes;
         });
@@ -55,7 +55,7 @@ class CommandFuzzTest {
             CommandBatch batch = batch(new Random(seed));
             byte[] bytes = CommandCodec.encode(batch);
             assertThat(CommandCodec.decode(bytes)).as("seed %d", seed).isEqualTo(batch);
-            assertThat(CommandCodec.encodedSize(batch)).as("seed %d", seed).isEqualTo(bytes.length);
+            assertThat(CommandCodec.size(batch)).as("seed %d", seed).isEqualTo(bytes.length);
             List<Result> results = results(new Random(seed));
             assertThat(ResultCodec.decode(ResultCodec.encode(results)))
                     .as("seed %d", seed)

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.consensus;
 
 import io.raftqueue.fuzz.FuzzTarget;
+import io.raftqueue.internal.wire.WireReader;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,8 @@ public final class ConsensusFuzzTargets {
                 "raft-message",
                 () -> FuzzTarget.codec(
                         messages,
-                        bytes -> RaftMessageCodec.encode(RaftMessageCodec.decode(bytes)),
+                        bytes -> RaftMessageCodec.encodeParts(RaftMessageCodec.decode(new WireReader("message", bytes)))
+                                .join(),
                         IllegalArgumentException.class),
                 "internal-entry",
                 () -> FuzzTarget.codec(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftqueue.internal.wire.WireReader;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -68,10 +69,11 @@ class RaftMessageCodecTest {
     @ParameterizedTest
     @MethodSource("messages")
     void encodingMatchesGoldenBytes(RaftMessage message, String hex) {
-        byte[] bytes = RaftMessageCodec.encode(new Envelope(CLUSTER, FROM, TO, message));
+        byte[] bytes = RaftMessageCodec.encodeParts(new Envelope(CLUSTER, FROM, TO, message))
+                .join();
         assertThat(HexFormat.of().formatHex(bytes)).isEqualTo(hex);
-        Envelope decoded = RaftMessageCodec.decode(bytes);
-        assertThat(RaftMessageCodec.encode(decoded)).isEqualTo(bytes);
+        Envelope decoded = RaftMessageCodec.decode(new WireReader("message", bytes));
+        assertThat(RaftMessageCodec.encodeParts(decoded).join()).isEqualTo(bytes);
         assertThat(decoded.message()).usingRecursiveComparison().isEqualTo(message);
     }
 
@@ -81,24 +83,31 @@ class RaftMessageCodecTest {
         byte[] bytes = HexFormat.of().parseHex(hex);
         for (int length = 0; length < bytes.length; length++) {
             byte[] truncated = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(() -> RaftMessageCodec.decode(truncated)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", truncated)))
+                    .isInstanceOf(IllegalArgumentException.class);
         }
         byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);
-        assertThatThrownBy(() -> RaftMessageCodec.decode(longer)).hasMessageContaining("after the end");
+        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", longer)))
+                .hasMessageContaining("after the end");
     }
 
     @Test
     void unknownVersionAndTagAreRejected() {
-        assertThatThrownBy(() -> RaftMessageCodec.decode(new byte[] {2, 1})).hasMessageContaining("version 2");
-        byte[] bytes = RaftMessageCodec.encode(new Envelope(null, FROM, TO, new RaftMessage.TimeoutNow(1)));
+        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", new byte[] {2, 1})))
+                .hasMessageContaining("version 2");
+        byte[] bytes = RaftMessageCodec.encodeParts(new Envelope(null, FROM, TO, new RaftMessage.TimeoutNow(1)))
+                .join();
         bytes[1] = 77;
-        assertThatThrownBy(() -> RaftMessageCodec.decode(bytes)).hasMessageContaining("tag 77");
+        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", bytes)))
+                .hasMessageContaining("tag 77");
     }
 
     @Test
     void envelopeWithoutClusterIdRoundTrips() {
         Envelope e = new Envelope(null, FROM, TO, new RaftMessage.AppendResponse(1, 2, 3));
-        assertThat(RaftMessageCodec.decode(RaftMessageCodec.encode(e))).isEqualTo(e);
+        assertThat(RaftMessageCodec.decode(new WireReader(
+                        "message", RaftMessageCodec.encodeParts(e).join())))
+                .isEqualTo(e);
     }
 
     @Test
@@ -110,7 +119,7 @@ class RaftMessageCodecTest {
         for (int i = 0; i < 100_000; i++) {
             byte[] bytes = all.get(random.nextInt(all.size())).clone();
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);
-            Throwable t = catchThrowable(() -> RaftMessageCodec.decode(bytes));
+            Throwable t = catchThrowable(() -> RaftMessageCodec.decode(new WireReader("message", bytes)));
             assertThat(t == null || t instanceof IllegalArgumentException)
                     .as("%s", t)
                     .isTrue();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.consensus;
 
+import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -132,7 +133,13 @@ final class Schedule {
                 if (roll >= 95) {
                     cluster.network.duplicate(from, to, e);
                 }
-                cluster.deliver(to, random.nextInt(64) == 0 ? RaftMessageCodec.decode(RaftMessageCodec.encode(e)) : e);
+                cluster.deliver(
+                        to,
+                        random.nextInt(64) == 0
+                                ? RaftMessageCodec.decode(new WireReader(
+                                        "message",
+                                        RaftMessageCodec.encodeParts(e).join()))
+                                : e);
                 SimulatedServer s = cluster.servers.get(to);
                 if (s.up && random.nextInt(5) > 0) {
                     s.flush();

@@ -30,7 +30,7 @@ class ServerAddressesTest {
     void addressIsNormalized(String text, String url, String description) {
         ServerAddresses parsed = ServerAddresses.parse(List.of(text));
 
-        assertThat(parsed.urls()).isEqualTo(url);
+        assertThat(urls(parsed)).isEqualTo(url);
         assertThat(parsed.all()).singleElement().hasToString(description);
         assertThat(ServerAddresses.parse(List.of(url))).isEqualTo(parsed);
         assertThat(ServerAddresses.parseOption("--server", text, false)).isEqualTo(parsed);
@@ -38,8 +38,7 @@ class ServerAddressesTest {
 
     @Test
     void listsAreSplitAndDeduplicated() {
-        assertThat(ServerAddresses.parse(List.of(" a:1, http://b/q;a:1\n", "c:3,"))
-                        .urls())
+        assertThat(urls(ServerAddresses.parse(List.of(" a:1, http://b/q;a:1\n", "c:3,"))))
                 .isEqualTo("http://a:1,http://b/q,http://c:3");
     }
 
@@ -70,14 +69,16 @@ class ServerAddressesTest {
 
     @Test
     void optionUsesHttpsForAllAddressesIfAnythingAsksForIt() {
-        assertThat(ServerAddresses.parseOption("--server", "a:1,https://b", false)
-                        .urls())
+        assertThat(urls(ServerAddresses.parseOption("--server", "a:1,https://b", false)))
                 .isEqualTo("https://a:1,https://b");
-        assertThat(ServerAddresses.parseOption("--server", "a:1,http://b:2", true)
-                        .urls())
+        assertThat(urls(ServerAddresses.parseOption("--server", "a:1,http://b:2", true)))
                 .isEqualTo("https://a:1,https://b:2");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ServerAddresses.parseOption("--server", "a:1,b", false))
                 .withMessageStartingWith("address --server=b is malformed: it has no port");
+    }
+
+    private static String urls(ServerAddresses addresses) {
+        return String.join(",", addresses.all().stream().map(ServerAddress::url).toList());
     }
 }

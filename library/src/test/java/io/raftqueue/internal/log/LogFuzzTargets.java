@@ -191,7 +191,7 @@ public final class LogFuzzTargets {
                 1,
                 LogFixture.INCARNATION);
         FileFuzzTarget.check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
-        FailureGate gate = new FailureGate(disk.path());
+        FailureGate gate = new FailureGate(disk.path(), false);
         compacted
                 .runs()
                 .forEach((uid, list) -> list.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {

@@ -138,7 +138,7 @@ class RecoveryDurabilityTest {
             disk.put(SnapshotFile.fileName(index), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
         }
         disk.put("snapshot-by-hand.snap", new byte[] {1});
-        assertThat(SnapshotStore.find(disk, ChecksumFixups.FIXTURE_CHECKSUM, new FailureGate(disk.path()))
+        assertThat(SnapshotStore.find(disk, ChecksumFixups.FIXTURE_CHECKSUM, new FailureGate(disk.path(), false))
                         .snapshot()
                         .index())
                 .isEqualTo(1_000_000_000_000L);

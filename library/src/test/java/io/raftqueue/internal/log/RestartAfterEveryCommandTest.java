@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
@@ -420,7 +421,7 @@ class RestartAfterEveryCommandTest {
             log.messages().stored(bodyQueue, firstBody, count, index, firstSlot);
             byte[] batch = log.entry(index).payload();
             for (int i = 0; i < count; i++) {
-                bodies.put(List.of(bodyQueue, firstBody + i), CommandCodec.message(batch, firstSlot + i));
+                bodies.put(List.of(bodyQueue, firstBody + i), EncodedBatches.message(batch, firstSlot + i));
             }
         }
 

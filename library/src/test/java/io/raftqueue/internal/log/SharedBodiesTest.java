@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.Subscriptions;
 import io.raftqueue.internal.consensus.Entry;
@@ -24,6 +25,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -130,7 +132,8 @@ class SharedBodiesTest {
 
         void checkBodies(String context) {
             for (ReplicatedQueueStats queue : state.allStats()) {
-                for (StoredMessage message : state.waiting(queue.name(), 0, Integer.MAX_VALUE)) {
+                for (StoredMessage message :
+                        state.messages(queue.name(), EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
                     byte[] body = log.body(message.bodyQueue(), message.body());
                     assertThat(body == null ? null : number(body))
                             .as("%s: message %d of %s", context, message.id(), queue.name())

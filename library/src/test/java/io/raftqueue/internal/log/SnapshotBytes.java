@@ -11,7 +11,7 @@ final class SnapshotBytes {
     private SnapshotBytes() {}
 
     static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum) throws IOException {
-        return SnapshotFile.read(disk, name, checksum, new FailureGate(disk.path()));
+        return SnapshotFile.read(disk, name, checksum, new FailureGate(disk.path(), false));
     }
 
     static byte[] file(SnapshotFile snapshot, Checksum checksum) {
@@ -22,7 +22,7 @@ final class SnapshotBytes {
     private static SnapshotFile write(SimulatedDisk disk, SnapshotFile snapshot, Checksum checksum) {
         try (SnapshotFileWriter writer = new SnapshotFileWriter(disk, 0)) {
             writer.write(snapshot.snapshot().state());
-            return writer.publish(snapshot, checksum, new FailureGate(disk.path()));
+            return writer.publish(snapshot, checksum, new FailureGate(disk.path(), false));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

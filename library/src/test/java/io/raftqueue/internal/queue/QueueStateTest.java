@@ -15,8 +15,11 @@ import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -189,20 +192,23 @@ class QueueStateTest {
         state.apply(3, 0, new CommandBatch(NODE, 1, 2, List.of(send, take)), Changes.NONE);
 
         long uid = state.stats("q").uid();
-        QueueState restored = QueueState.restore(state.snapshot());
-        assertThat(restored.cachedTakes(NODE))
+        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
                 .containsExactly(new Result.Taken(uid, 1, 2), new Result.Taken(uid, 5, 1));
-        assertThat(restored.cachedTakes(OTHER)).containsExactly(new Result.Taken(uid, 3, 2));
-        assertThat(restored.cachedTakes(new UUID(5, 5))).isEmpty();
+        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), OTHER))
+                .containsExactly(new Result.Taken(uid, 3, 2));
+        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), new UUID(5, 5)))
+                .isEmpty();
 
         for (int serial = 3; serial <= Session.MAX_CACHED_RESULTS + 1; serial++) {
             state.apply(1 + serial, 0, batch(serial), Changes.NONE);
         }
-        assertThat(state.cachedTakes(NODE))
+        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
                 .as("the first result is no longer cached")
                 .containsExactly(new Result.Taken(uid, 5, 1));
         state.apply(100, 0, new CommandBatch(NODE, 2, 1, List.of(send)), Changes.NONE);
-        assertThat(state.cachedTakes(NODE)).as("after a restart").isEmpty();
+        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
+                .as("after a restart")
+                .isEmpty();
     }
 
     @Test
@@ -444,7 +450,8 @@ class QueueStateTest {
         time = 1_000;
         apply(serial, new DeliveryCommand.PassTime("orders"), Changes.NONE);
 
-        assertThat(state.waiting("orders", 0, 99)).isEmpty();
+        assertThat(state.messages("orders", EnumSet.of(StoredState.READY), 0, 99))
+                .isEmpty();
     }
 
     private static List<Command.Returned> returned(long from, long to) {

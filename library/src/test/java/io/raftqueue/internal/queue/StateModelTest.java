@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.LimitOutcomes;
@@ -565,7 +566,7 @@ class StateModelTest {
             for (int i = 0; i < count; i++) {
                 bodies.put(
                         List.of(bodyQueue, firstBody + i),
-                        MessageCodec.decode(CommandCodec.message(encoded, firstSlot + i)));
+                        MessageCodec.decode(EncodedBatches.message(encoded, firstSlot + i)));
             }
         }
 

@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.ConfigureOptions.Precondition;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
+import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
@@ -255,8 +256,8 @@ final class StateScript implements Changes {
     }
 
     private void keepBodies(byte[] encoded) {
-        for (int slot = 0; slot < CommandCodec.messageCount(encoded); slot++) {
-            bodies.put(index + "/" + slot, MessageCodec.decode(CommandCodec.message(encoded, slot)));
+        for (int slot = 0; slot < EncodedBatches.messageCount(encoded); slot++) {
+            bodies.put(index + "/" + slot, MessageCodec.decode(EncodedBatches.message(encoded, slot)));
         }
     }
 
@@ -738,7 +739,7 @@ final class StateScript implements Changes {
     }
 
     private String waiting(String queue, int limit) {
-        return orNone(state.waiting(queue, 0, limit).stream()
+        return orNone(state.messages(queue, EnumSet.of(StoredState.READY), 0, limit).stream()
                 .map(message -> message.id() + "=" + payload(message.bodyQueue(), message.body())));
     }
 

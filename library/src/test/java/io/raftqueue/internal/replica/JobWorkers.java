@@ -16,10 +16,12 @@ import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -153,7 +155,8 @@ final class JobWorkers implements SimulatedWorkers {
         if (!SimulatedNodes.isRunning(at) || at.isOff()) {
             return;
         }
-        for (StoredMessage message : at.core.state().waiting(DEAD_LETTERS, 0, Integer.MAX_VALUE)) {
+        for (StoredMessage message :
+                at.core.state().messages(DEAD_LETTERS, EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
             byte[] body = at.core.log.body(message.bodyQueue(), message.body());
             if (body == null) {
                 nodes.reportViolation("body: " + at.name + " cannot read the dead letter " + message);

@@ -7,7 +7,9 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -222,7 +224,8 @@ class PutBackScenariosTest {
         long applied = scenario.leader().core.state().appliedIndex();
         for (SimulatedMember member : scenario.nodes.members) {
             scenario.within(60, () -> member.core.state().appliedIndex() >= applied);
-            List<StoredMessage> waiting = member.core.state().waiting(NodeScenario.QUEUE, 0, 1_000);
+            List<StoredMessage> waiting =
+                    member.core.state().messages(NodeScenario.QUEUE, EnumSet.of(StoredState.READY), 0, 1_000);
             assertThat(waiting).as(seed).hasSize(next - 1 - takenIds.size());
             for (StoredMessage message : waiting) {
                 byte[] stored = member.core.log.body(message.bodyQueue(), message.body());

@@ -11,12 +11,14 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.Unsubscribe;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -198,7 +200,8 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
             return;
         }
         for (String queue : QUEUES) {
-            for (StoredMessage message : at.core.state().waiting(queue, 0, Integer.MAX_VALUE)) {
+            for (StoredMessage message :
+                    at.core.state().messages(queue, EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
                 byte[] body = at.core.log.body(message.bodyQueue(), message.body());
                 if (body == null
                         || !MessageCodec.decode(body)

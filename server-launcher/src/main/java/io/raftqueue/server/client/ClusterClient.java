@@ -110,11 +110,6 @@ public final class ClusterClient {
         return servers.get(Math.floorMod(current.get(), servers.size()));
     }
 
-    /** Returns the servers in their configured order. */
-    public List<ServerAddress> servers() {
-        return servers;
-    }
-
     /** Makes the server after the given one the first to be tried. */
     public void failOverFrom(ServerAddress server) {
         current.set(servers.indexOf(server) + 1);

@@ -87,10 +87,6 @@ public final class StoppedReplica implements AutoCloseable {
         return damage == null ? stopped.corruption() : damage;
     }
 
-    public String id() {
-        return stopped.identity().name();
-    }
-
     /** This and the next three methods read the {@link QueueState}, on which the callers must not depend. */
     public List<ReplicatedQueueStats> allStats() {
         return state.allStats();
