@@ -244,7 +244,8 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /**
      * Like {@link #outcome}, for the message that was sent with this {@linkplain SendOptions#key(String) idempotency key}.
-     * After the {@linkplain QueueSettings#deduplicationWindow() deduplication window}, the state is unknown.
+     * A reused key finds its newest message. After the {@linkplain QueueSettings#deduplicationWindow() deduplication window},
+     * a key is the first thing that is forgotten when the outcomes exceed their share of the heap.
      *
      * @throws IllegalArgumentException also if the key is malformed
      * @since 0.5.0
@@ -254,7 +255,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Like {@link #outcomeAsync}, by key. Once the message is found, the wait may outlast the deduplication window.
+     * Like {@link #outcomeAsync}, by key. Once the message is found, the wait is for that message.
      *
      * @since 0.5.0
      */

@@ -3,7 +3,8 @@ package io.raftqueue;
 /**
  * What a send did with one message: see {@link RaftQueue#submit}.
  *
- * @param id the id of the new message or, if nothing was stored, of the earlier message that stands for it
+ * @param id the id of the new message or, if nothing was stored, of the earlier message that stands for it. A topic
+ *     issues a new id for every send but a duplicate, and the other ids may be those of a subscriber
  * @param status whether the message was stored, and if not, why
  * @param replacedId the id of the waiting message that it replaced, or 0
  * @param leasedId the id of a message with the same name that is leased and was therefore left alone, or 0. Always 0

@@ -548,7 +548,7 @@ final class QueueBean implements QueueMXBean {
             MessageOutcome outcome = queue().outcomeByKey(key);
             if (outcome.id() == 0) {
                 throw new IllegalArgumentException(
-                        "queue " + name + " had no send with the key " + key + " within its deduplicationWindow");
+                        "queue " + name + " had no send with the key " + key + ", or has forgotten it");
             }
             return describe(outcome);
         });

@@ -429,15 +429,40 @@ final class AtomicSend {
         return outcome;
     }
 
+    /** A named message that the topic still holds is replaced too. It keeps no send from the subscribers, who will never get it. */
     private SendOutcome forward(QueueData topic, Publication publication, OutgoingMessage item, int position) {
+        boolean named = item.scheduling().isNamed() && queues.rules().has(Rule.NAMES_THROUGH_TOPICS);
+        SendOutcome own =
+                named ? takeName(topic, item) : new SendOutcome(topic.nextId(), SendOutcome.Kind.STORED, 0, 0);
+        List<SendOutcome> ofSubscribers = new ArrayList<>();
         for (Route route : publication.routes) {
             if (route.delivers(position)) {
-                append(Objects.requireNonNull(queues.find(route.queue())), item, position, true);
+                ofSubscribers.add(append(Objects.requireNonNull(queues.find(route.queue())), item, position, true));
             }
         }
+        OutcomeRules.onForwarded(topic, item.message());
         long id = topic.nextId();
         topic.skipIds(1);
-        return new SendOutcome(id, SendOutcome.Kind.STORED, 0, 0);
+        return named ? combine(id, own, ofSubscribers) : own;
+    }
+
+    /** Reports a named send as kept if no subscriber stored it. As for a cancellation, the other ids are the first ones found. */
+    private static SendOutcome combine(long id, SendOutcome own, List<SendOutcome> ofSubscribers) {
+        boolean kept = !ofSubscribers.isEmpty() || own.kind() == SendOutcome.Kind.KEPT;
+        long replacedId = own.replacedId();
+        long leasedId = own.leasedId();
+        for (SendOutcome copy : ofSubscribers) {
+            kept &= copy.kind() == SendOutcome.Kind.KEPT;
+            replacedId = replacedId == 0 ? copy.replacedId() : replacedId;
+            leasedId = leasedId == 0 ? copy.leasedId() : leasedId;
+        }
+        return kept
+                ? new SendOutcome(id, SendOutcome.Kind.KEPT, 0, leasedId)
+                : new SendOutcome(
+                        id,
+                        replacedId == 0 ? SendOutcome.Kind.STORED : SendOutcome.Kind.REPLACED,
+                        replacedId,
+                        leasedId);
     }
 
     private SendOutcome append(QueueData queue, OutgoingMessage item, int position, boolean isCopy) {
@@ -446,6 +471,7 @@ final class AtomicSend {
                 ? takeName(queue, item)
                 : new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, 0);
         if (outcome.kind() == SendOutcome.Kind.KEPT) {
+            OutcomeRules.recordKey(queue, item.message(), outcome.id(), queues.rules());
             return outcome;
         } else if (isCopy) {
             batch.runs.copied(queue.uid(), queue.nextBody(), batch.slot + position);

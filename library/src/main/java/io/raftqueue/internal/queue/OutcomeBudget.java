@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the heap that the outcomes of all queues take. Heaps differ, so each member records in the log what it can spare,
  * and the lowest limit applies. Rows count by a fixed size, because their real size differs between members. Beyond the
- * limit, the queue with the most rows forgets its oldest.
+ * limit, the queue with the most {@linkplain OutcomeKeys keys} forgets its oldest. Once no keys are left, the queue with the
+ * most rows does.
  */
 public final class OutcomeBudget {
     /** About what a row takes, with the log's index of its body. */
@@ -29,9 +30,10 @@ public final class OutcomeBudget {
     /** Outlasts its members, or a cluster would forget outcomes when it is restored with new ones. */
     private long limit = INITIAL_BYTES;
 
-    /** The queues that have a table, the largest last. Like the totals, up to date after each batch. */
+    /** The queues that have a table, the next to forget last. Like the totals, up to date after each batch. */
     private final TreeSet<QueueData> bySize =
-            new TreeSet<>(Comparator.comparingLong((QueueData queue) -> table(queue).indexedSize)
+            new TreeSet<>(Comparator.comparingLong((QueueData queue) -> table(queue).indexedKeys)
+                    .thenComparingLong(queue -> table(queue).indexedSize)
                     .thenComparing(QueueData::name));
 
     private long rows;
@@ -58,7 +60,7 @@ public final class OutcomeBudget {
         return Collections.unmodifiableMap(byMember);
     }
 
-    /** Returns the queue with the most rows, or null if none has ever kept outcomes. */
+    /** Returns the queue with the most keys or else rows, or null if none has ever kept outcomes. */
     public @Nullable String largestQueue() {
         return bySize.isEmpty() ? null : bySize.last().name();
     }
@@ -85,6 +87,7 @@ public final class OutcomeBudget {
         if (table != null) {
             remove(queue);
             table.indexedSize = table.size();
+            table.indexedKeys = table.keys().size();
             table.indexedBytes = table.heapBytes();
             rows += table.indexedSize;
             heapBytes += table.indexedBytes;

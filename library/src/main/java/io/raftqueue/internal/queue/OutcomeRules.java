@@ -17,6 +17,7 @@ import java.util.BitSet;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +35,7 @@ final class OutcomeRules {
         if (queue == null) {
             return new StoredOutcome(lookup.id(), OutcomeKind.UNKNOWN);
         }
-        KeyTable.Key sent = lookup.key() == null ? null : queues.sends().findKey(queue, lookup.key(), time);
-        long id = sent == null ? lookup.id() : sent.id();
+        long id = lookup.key() == null ? lookup.id() : findId(queue, lookup.key(), queues, time);
         if (queue.topic != null
                 && (id == 0 || id >= queue.nextId() || queue.range().skipped.nextAbsent(id) > id)) {
             return new StoredOutcome(id, OutcomeKind.FORWARDED);
@@ -57,6 +57,28 @@ final class OutcomeRules {
         }
         boolean purged = queue.purges.stream().anyMatch(purge -> purge.holds(id));
         return new StoredOutcome(id, purged ? OutcomeKind.CANCELLED : OutcomeKind.UNKNOWN);
+    }
+
+    /** Returns 0 for an unknown key. The deduplication table may have one that the outcomes never had, or have forgotten. */
+    private static long findId(QueueData queue, String key, Queues queues, long time) {
+        long id = queue.outcomes == null ? 0 : queue.outcomes.keys().find(key);
+        KeyTable.Key sent = id == 0 ? queues.sends().findKey(queue, key, time) : null;
+        return sent == null ? id : sent.id();
+    }
+
+    /** Lets the key of a message, if it has one, find the message with this id. */
+    static void recordKey(QueueData queue, MessageBody message, long id, Rules rules) {
+        OutcomeTable outcomes = queue.keptOutcomes();
+        if (outcomes != null && message.key() != null && rules.has(Rule.KEEPS_OUTCOME_KEYS)) {
+            outcomes.keys().put(message.key(), id);
+        }
+    }
+
+    /** The key of a forwarded message no longer stands for an older one that the topic has stored. */
+    static void onForwarded(QueueData topic, MessageBody message) {
+        if (topic.outcomes != null && message.key() != null) {
+            topic.outcomes.keys().remove(message.key());
+        }
     }
 
     private static StoredOutcome describe(
@@ -184,22 +206,29 @@ final class OutcomeRules {
         if (keeps && queue.outcomes == null) {
             queue.outcomes = new OutcomeTable(queue);
         } else if (!keeps && before.get(Setting.KEEP_OUTCOMES) > 0) {
+            Objects.requireNonNull(queue.outcomes).dropKeys();
             runs.ended(queue.name(), 0, queue.nextId());
         }
     }
 
-    static void write(QueueData queue, Image image) {
+    static void write(QueueData queue, Image image, int level) {
         image.out().putFlag(queue.outcomes != null);
         if (queue.outcomes != null) {
             queue.outcomes.write(image);
+            if (level >= Rule.KEEPS_OUTCOME_KEYS.level) {
+                queue.outcomes.keys().write(image);
+            }
         }
     }
 
     /** Call it once the queue has its messages and settings. */
-    static void read(QueueData queue, WireReader in) {
+    static void read(QueueData queue, WireReader in, int level) {
         if (in.getFlag()) {
             queue.outcomes = new OutcomeTable(queue);
             queue.outcomes.read(in);
+            if (level >= Rule.KEEPS_OUTCOME_KEYS.level) {
+                queue.outcomes.keys().read(in, queue.nextId());
+            }
         } else if (queue.setting(Setting.KEEP_OUTCOMES) > 0) {
             throw in.malformed("queue " + queue.name() + " keeps outcomes, but has no table of them");
         }

@@ -83,28 +83,41 @@ final class OutcomeTable {
     /** Derived rows of target, id there and id here, for the messages that were moved to another queue. */
     private final PackedTable bySuccessor = PackedTable.withSubkey();
 
+    /** Empty while the queue lacks the setting. */
+    private OutcomeKeys keys;
+
     private long kept;
     private long forgotten;
     private long bodies;
     private long bodyBytes;
 
-    /** What {@link OutcomeBudget} has last indexed: {@link #size} and {@link #heapBytes}. */
+    /** What {@link OutcomeBudget} has last indexed: {@link #size}, {@link #heapBytes} and the number of keys. */
     long indexedSize;
 
     long indexedBytes;
+    int indexedKeys;
 
     OutcomeTable(QueueData queue) {
         this.queue = queue;
+        this.keys = new OutcomeKeys(queue.uid());
+    }
+
+    OutcomeKeys keys() {
+        return keys;
+    }
+
+    void dropKeys() {
+        keys = new OutcomeKeys(queue.uid());
     }
 
     /** Returns the number of rows, which the budget limits. */
     long size() {
-        return (long) rows.size() + bySuccessor.size();
+        return (long) rows.size() + bySuccessor.size() + (long) OutcomeKeys.ROWS_PER_KEY * keys.size();
     }
 
     /** Includes the log's index of the bodies, as {@link MessageTable#heapBytes} does. */
     long heapBytes() {
-        return rows.heapBytes() + bySuccessor.heapBytes() + 2 * bodies;
+        return rows.heapBytes() + bySuccessor.heapBytes() + keys.heapBytes() + 2 * bodies;
     }
 
     /** Returns the approximate size of the results and error texts in the log. */
@@ -170,6 +183,7 @@ final class OutcomeTable {
     /** Like {@link #erase}, for an outcome that should have been kept. */
     void forget(long id, ChangeRuns runs) {
         erase(id, runs);
+        keys.removeFirst(id, id + 1); // any further keys of the message are left to the budget
         forgotten++;
     }
 
@@ -191,17 +205,23 @@ final class OutcomeTable {
                 : (oldest / slotMillis() + 1) * slotMillis() + queue.setting(Setting.KEEP_OUTCOMES);
     }
 
-    /** Removes up to {@code limit} expired rows, and returns their number. */
+    /** Removes up to {@code limit} expired rows and keys of their messages, and returns their number. */
     int expire(int limit, ChangeRuns runs) {
         int expired = 0;
         for (; expired < limit && nextDue() <= runs.time; expired++) {
-            discard(oldest(), runs);
+            Entry oldest = oldest();
+            if (!keys.removeFirst(oldest.first, oldest.end())) {
+                discard(oldest, runs);
+            }
         }
         return expired;
     }
 
-    /** Removes the oldest row before its time. There must be one. */
+    /** Removes the oldest key before its time or, without keys, the oldest row. There must be one. */
     void forgetOldest(ChangeRuns runs) {
+        if (keys.removeFirst(0, Long.MAX_VALUE)) {
+            return;
+        }
         Entry oldest = oldest();
         forgotten += oldest.count;
         discard(oldest, runs);

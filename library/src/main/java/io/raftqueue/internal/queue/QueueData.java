@@ -224,6 +224,7 @@ final class QueueData {
         boolean limited = setting(Setting.MAX_BYTES) > 0;
         long expires = ttl == 0 ? 0 : time + ttl;
         long tenant = tracked.tenantOf(message, rules);
+        OutcomeRules.recordKey(this, message, nextId(), rules);
         if (scheduling.priority() == 0
                 && tenant == Tenants.NONE
                 && !scheduling.isNamed()

@@ -47,7 +47,7 @@ final class QueueDataCodec {
         if (level >= CommandCodec.LEVEL_9) {
             TopicRules.write(queue, image.out());
             TenantRules.write(queue, image);
-            OutcomeRules.write(queue, image);
+            OutcomeRules.write(queue, image, level);
         }
     }
 
@@ -107,7 +107,7 @@ final class QueueDataCodec {
         if (level >= CommandCodec.LEVEL_9) {
             TopicRules.read(queue, in);
             TenantRules.read(queue, in);
-            OutcomeRules.read(queue, in);
+            OutcomeRules.read(queue, in, level);
         }
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");

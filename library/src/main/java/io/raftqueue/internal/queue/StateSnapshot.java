@@ -61,7 +61,7 @@ import java.util.function.IntFunction;
  *              (8) varint entry of the last requeue; the redrives: see {@link RedriveTasks#write}
  *              (9) flag: a message was leased; the subscriptions: see {@link io.raftqueue.internal.command.TopicStats#write}
  *              (9) flag; if it is set: {@link Tenants#write}
- *              (9) flag; if it is set: {@link OutcomeTable#write}
+ *              (9) flag; if it is set: {@link OutcomeTable#write}, and (10) {@link OutcomeKeys#write}
  * </pre>
  */
 final class StateSnapshot {

@@ -416,6 +416,17 @@ class GoldenSnapshotTest {
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
+    @Test
+    void level10HasTheKeysOfOutcomes() {
+        QueueState state = new QueueState();
+        apply(state, 9, 3, new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 100_000L)));
+        apply(state, 9, 4, new SendingCommand.SendEach("q", List.of(keyed("early")), null));
+        apply(state, 10, 5, new SendingCommand.SendEach("q", List.of(keyed("a"), keyed("b")), null));
+
+        assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/outcomes-v10.txt").bytes("keys"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
     private static MessageBody ofTenant(String tenant) {
         return new MessageBody(new byte[5], "text/plain", Map.of("raftqueue.tenant", tenant), 3, null);
     }

@@ -83,7 +83,7 @@ class InconsistentSnapshotTest {
     @Test
     void missingTables() {
         assertRefused(() -> TenantRules.read(queue("q"), encoded("0")), "unknown tenants");
-        assertRefused(() -> OutcomeRules.read(queue("q"), encoded("0")), "no table");
+        assertRefused(() -> OutcomeRules.read(queue("q"), encoded("0"), 9), "no table");
     }
 
     /** See {@link OutcomeTable#write}. The queue has used the ids 1 and 2, and has no secondary bodies. */

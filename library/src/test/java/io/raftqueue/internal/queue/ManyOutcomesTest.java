@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.OutcomeStats;
@@ -19,6 +20,7 @@ import io.raftqueue.internal.command.StoredOutcome;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -249,5 +251,25 @@ class ManyOutcomesTest {
         queues.apply(new AckWithResults(ack, List.of(0, 1), List.of(body("first", 9), body("second", 9))));
 
         assertThat(result(1)).isEqualTo("first");
+    }
+
+    @Test
+    void keysOfOneRangeTakeAboutWhatTheyCountAndExpireInSteps() {
+        queues.set("q", Setting.DEDUPLICATION_WINDOW, 0);
+        List<SendingCommand.OutgoingMessage> keyed = IntStream.rangeClosed(1, 9_000)
+                .mapToObj(id -> new MessageBody(new byte[1], "text/plain", Map.of(), 0, "key " + id))
+                .map(message -> new SendingCommand.OutgoingMessage(message, -1, -1))
+                .toList();
+        queues.apply(new SendingCommand.SendEach("q", keyed, null));
+        queues.apply(new Command.Purge("q"));
+        OutcomeBudget budget = queues.state.outcomeBudget();
+        assertThat(budget.heapBytes()).isBetween(budget.countedBytes() / 2, budget.countedBytes());
+        queues.restart();
+        assertThat(queues.state.outcome(OutcomeLookup.byKey("q", "key 4711"))).isEqualTo(outcome(4_711));
+
+        queues.time += HOUR + HOUR / 50;
+
+        assertThat(idle()).isEqualTo(5);
+        assertThat(queues.state.outcomeBudget().heapBytes()).isZero();
     }
 }

@@ -16,6 +16,7 @@ import io.raftqueue.internal.queue.ReferenceModel.Message;
 import io.raftqueue.internal.queue.ReferenceModel.ModelQueue;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +49,9 @@ final class OutcomeModel {
     private final ModelQueue queue;
     private final TreeMap<Long, Ending> endings = new TreeMap<>();
 
+    /** The newest message of each key that the state has not given up. */
+    final Map<String, Long> keys = new HashMap<>();
+
     /** The ids that the current ack has removed. */
     private final List<Long> acked = new ArrayList<>();
 
@@ -79,7 +83,16 @@ final class OutcomeModel {
         endings.remove(id);
     }
 
+    void onSent(MessageBody message, long id) {
+        if (message.key() != null && keepMillis() > 0) {
+            keys.put(message.key(), id);
+        }
+    }
+
     void onConfigured() {
+        if (keepMillis() == 0) {
+            keys.clear();
+        }
         endings.values().forEach(ending -> ending.promised &= keepMillis() > 0);
     }
 
@@ -172,6 +185,10 @@ final class OutcomeModel {
                 .filter(ending -> !ending.forgotten)
                 .mapToLong(ending -> ending.target == null ? 1 : 2)
                 .sum();
+        mostRows += OutcomeKeys.ROWS_PER_KEY
+                * model.queues.values().stream()
+                        .mapToLong(queue -> queue.outcomes.keys.size())
+                        .sum();
         long limit = model.outcomeLimits.isEmpty() ? Long.MAX_VALUE : Collections.min(model.outcomeLimits.values());
         boolean mayForget = mostRows * OutcomeBudget.ROW_BYTES > limit;
         model.queues.forEach((name, queue) -> queue.outcomes.compare(name, model, state, log, mayForget));
@@ -219,6 +236,24 @@ final class OutcomeModel {
                 .isBetween(explained + early, mayForget ? Long.MAX_VALUE : explained + early);
         assertThat(early == 0 || mayForget).as("only a full budget forgets").isTrue();
         explained = stats.forgotten();
+        compareKeys(data, state, mayForget);
+    }
+
+    /** A key finds its newest message, unless the budget is full or the outcome is due to go. */
+    private void compareKeys(QueueData data, QueueState state, boolean mayForget) {
+        new HashMap<>(keys).forEach((key, id) -> {
+            Ending ending = endings.get(id);
+            boolean mayBeGone =
+                    mayForget || (ending != null && (ending.forgotten || time >= ending.time + keepMillis()));
+            if (mayBeGone && data.outcomes.keys().find(key) == 0) {
+                keys.remove(key);
+            } else {
+                assertThat(state.outcome(OutcomeLookup.byKey(data.name(), key)))
+                        .as("key %s", key)
+                        .isEqualTo(state.outcome(new OutcomeLookup(data.name(), id)));
+            }
+        });
+        assertThat(data.outcomes.keys().size()).as("keys").isEqualTo(keys.size());
     }
 
     private static boolean holds(QueueData data, long id) {

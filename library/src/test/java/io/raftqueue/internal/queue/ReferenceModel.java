@@ -1085,6 +1085,7 @@ final class ReferenceModel {
 
     private long add(ModelQueue queue, OutgoingMessage sending) {
         long id = queue.nextId++;
+        queue.outcomes.onSent(sending.message(), id);
         Message message = new Message(id, sending.message(), queue.uid, queue.nextBody++);
         boolean grouped = sending.message().group() != null;
         long delay = delay(queue, sending);
@@ -1321,10 +1322,22 @@ final class ReferenceModel {
     }
 
     private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
+        SendOutcome own = resolveName(queue, sending, acked);
         if (queue.topic.exists()) {
-            queue.topic.publish(sending.message(), dropped, name -> store(queues.get(name), sending, acked));
-            return new SendOutcome(queue.nextId++, SendOutcome.Kind.STORED, 0, 0);
+            List<SendOutcome> copies = new ArrayList<>();
+            queue.topic.publish(
+                    sending.message(), dropped, name -> copies.add(store(queues.get(name), sending, acked)));
+            queue.outcomes.keys.remove(sending.message().key());
+            return TopicModel.outcome(queue.nextId++, own, copies);
+        } else if (own.kind() == SendOutcome.Kind.KEPT) {
+            queue.outcomes.onSent(sending.message(), own.id());
+        } else {
+            add(queue, sending);
         }
+        return own;
+    }
+
+    private SendOutcome resolveName(ModelQueue queue, OutgoingMessage sending, Message acked) {
         String name = name(sending);
         Message holder = name == null ? null : queue.holder(name);
         Message waiting =
@@ -1334,12 +1347,12 @@ final class ReferenceModel {
             return new SendOutcome(waiting.id, SendOutcome.Kind.KEPT, 0, leasedId);
         } else if (waiting != null) {
             discard(queue, waiting);
-            return new SendOutcome(add(queue, sending), SendOutcome.Kind.REPLACED, waiting.id, leasedId);
+            return new SendOutcome(queue.nextId, SendOutcome.Kind.REPLACED, waiting.id, leasedId);
         } else if (holder != null) {
             holder.lostName = true;
             holder.name = holder.state == StoredState.LEASED ? name : null;
         }
-        return new SendOutcome(add(queue, sending), SendOutcome.Kind.STORED, 0, leasedId);
+        return new SendOutcome(queue.nextId, SendOutcome.Kind.STORED, 0, leasedId);
     }
 
     private Result sendEach(SendingCommand.SendEach item, KeyUse keyUse) {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Result.Refusal;
+import io.raftqueue.internal.command.Result.SendOutcome;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.SubscriberStats;
@@ -160,6 +161,24 @@ final class TopicModel {
                 store.accept(each.queue());
             }
         }
+    }
+
+    /** Returns what the sender is told, given what the name has met in the topic and in each subscriber. */
+    static SendOutcome outcome(long id, SendOutcome own, List<SendOutcome> copies) {
+        List<SendOutcome> all = Stream.concat(Stream.of(own), copies.stream()).toList();
+        long leased = all.stream()
+                .mapToLong(SendOutcome::leasedId)
+                .filter(each -> each > 0)
+                .findFirst()
+                .orElse(0);
+        if ((copies.isEmpty() ? all : copies).stream().allMatch(each -> each.kind() == SendOutcome.Kind.KEPT)) {
+            return new SendOutcome(id, SendOutcome.Kind.KEPT, 0, leased);
+        }
+        return all.stream()
+                .filter(each -> each.kind() == SendOutcome.Kind.REPLACED)
+                .findFirst()
+                .map(first -> new SendOutcome(id, first.kind(), first.replacedId(), leased))
+                .orElse(new SendOutcome(id, SendOutcome.Kind.STORED, 0, leased));
     }
 
     boolean unsubscribe(String queue) {

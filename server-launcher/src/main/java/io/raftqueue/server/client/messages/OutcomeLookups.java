@@ -58,7 +58,7 @@ record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
                     ? ""
                     : ", and is now message " + text("movedId") + " of queue " + text("movedTo");
             return text("id").isEmpty()
-                    ? "no message was sent with this key within the deduplication window"
+                    ? "no message was sent with this key, or the queue has forgotten it"
                     : "message " + text("id") + " is " + (exitCode() == PENDING ? "still " : "") + text("state") + moved
                             + (text("error").isEmpty() ? "" : ": " + Output.escapeControls(text("error")));
         }
