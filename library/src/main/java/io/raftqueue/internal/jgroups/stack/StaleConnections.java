@@ -1,17 +1,19 @@
 package io.raftqueue.internal.jgroups.stack;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.Socket;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jgroups.Address;
 import org.jgroups.PhysicalAddress;
 import org.jgroups.View;
+import org.jgroups.blocks.cs.BaseServer;
 import org.jgroups.protocols.BasicTCP;
 import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.TP;
+import org.jgroups.util.Util;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,19 +74,22 @@ final class StaleConnections {
         if (!isReachable(tcp, stale)) {
             return;
         }
-        View view = tcp.view(); // a member may have joined during the probe, and must keep its connection
-        if (view == null) {
-            return;
-        }
-        List<Address> kept = new ArrayList<>();
-        for (Address other : view.getMembers()) {
-            PhysicalAddress address = tcp.getPhysicalAddressFromCache(other);
-            if (address != null && !address.equals(stale)) {
-                kept.add(address);
+        LOG.warn("{} at {} stays in the JGroups view, but does not respond: reconnecting", member, stale);
+        serverOf(tcp).closeConnection(stale, false); // a notification would make the stack suspect the member
+    }
+
+    /**
+     * The transports do not expose their server, and cannot close one connection themselves: {@code retainAll} leaves that of
+     * a member open, with its threads, and {@code clearConnections} also disconnects the healthy members.
+     */
+    private static BaseServer serverOf(BasicTCP tcp) {
+        for (Field field : Util.getAllDeclaredFieldsWithAnnotations(tcp.getClass())) {
+            if (BaseServer.class.isAssignableFrom(field.getType())) {
+                return (BaseServer) Util.getField(field, tcp);
             }
         }
-        LOG.warn("{} at {} stays in the JGroups view, but does not respond: reconnecting", member, stale);
-        tcp.retainAll(kept); // the transport cannot close one connection, so the old one may stay open, unused
+        throw new IllegalStateException(
+                "cannot close a connection of " + tcp.getClass().getName());
     }
 
     /** Without a connection, each message to an unreachable member would wait for the transport's connect timeout. */

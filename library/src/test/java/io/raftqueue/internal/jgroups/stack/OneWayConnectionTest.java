@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jgroups.JChannel;
 import org.jgroups.fork.ForkChannel;
@@ -120,6 +122,42 @@ class OneWayConnectionTest {
         await().during(Duration.ofSeconds(2))
                 .atMost(Stacks.TIMEOUT)
                 .until(() -> transport(higher).getOpenConnections() == 2);
+    }
+
+    /** An open socket also keeps its reader, which is not a daemon thread. */
+    @Test
+    void replacedConnectionsAreClosed() throws Exception {
+        List<Socket> sockets = new CopyOnWriteArrayList<>();
+        var probes = new AtomicInteger();
+        var recording = new DefaultSocketFactory() {
+            @Override
+            public Socket createSocket(String service) {
+                if (service.equals("raftqueue.probe")) {
+                    probes.incrementAndGet();
+                }
+                var socket = new Socket();
+                sockets.add(socket);
+                return socket;
+            }
+        };
+        for (int node = 1; node <= 3; node++) {
+            transport(node).setSocketFactory(recording);
+        }
+        var discard = new DISCARD();
+        channel(higher).getProtocolStack().insertProtocol(discard, ProtocolStack.Position.ABOVE, TCP.class);
+        startAll();
+        sockets.clear(); // JGroups itself may lose connections while the view forms
+
+        discard.addIgnoreMember(channel(lower).getAddress());
+        await().atMost(Stacks.TIMEOUT).until(() -> probes.get() >= 3);
+        assertThat(channel(1).getView().size()).isEqualTo(3);
+        close();
+
+        await().atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThat(sockets)
+                        .filteredOn(Socket::isConnected)
+                        .hasSizeGreaterThan(3)
+                        .allMatch(Socket::isClosed));
     }
 
     private void startAll() {
