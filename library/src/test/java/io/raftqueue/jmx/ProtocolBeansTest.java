@@ -49,6 +49,9 @@ class ProtocolBeansTest {
                 ObjectName raft = protocol(node, "RAFT");
                 await().until(() -> counter(raft, "commit_index") >= before + 5);
                 assertThat(counter(raft, "num_successful_append_requests")).isGreaterThanOrEqualTo(5);
+                assertThat(Path.of((String) beans.getAttribute(raft, "log_dir")))
+                        .isDirectory()
+                        .hasParent(directory);
                 for (MBeanAttributeInfo attribute : beans.getMBeanInfo(raft).getAttributes()) {
                     beans.getAttribute(raft, attribute.getName());
                 }

@@ -5,6 +5,7 @@ import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
 import io.raftqueue.internal.jgroups.stack.NodeStack;
 import io.raftqueue.internal.log.SegmentedLog;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -21,12 +22,13 @@ public final class NodeChannel implements AutoCloseable {
     private final HostNode node;
     private final RaftHandle handle;
 
-    public NodeChannel(NodeStack stack, JGroupsRaft engine, HostNode node, SegmentedLog log) throws Exception {
+    public NodeChannel(NodeStack stack, JGroupsRaft engine, HostNode node, SegmentedLog log, Path directory)
+            throws Exception {
         this.stack = stack;
         this.engine = engine;
         this.node = node;
         stack.add(engine.protocols());
-        this.handle = engine.attach(stack.channel(), node, log);
+        this.handle = engine.attach(stack.channel(), node, log, directory);
     }
 
     public void connect() throws Exception {

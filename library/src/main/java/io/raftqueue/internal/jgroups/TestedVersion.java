@@ -37,11 +37,27 @@ public final class TestedVersion {
     }
 
     static void check(ClassLoader loader) throws IOException {
+        checkJGroups(loader);
         String found = version(loader);
         if (!TESTED.equals(found)) {
             throw new IllegalStateException("RaftQueue nodes are tested only with jgroups-raft " + TESTED
                     + ", and the class path has " + (found == null ? "an unknown version, without " + METADATA : found)
                     + ": depend on org.jgroups:jgroups-raft:" + TESTED);
+        }
+    }
+
+    /** With JGroups 4 or older, a node would fail with a linkage error that does not name the library. */
+    private static void checkJGroups(ClassLoader loader) throws IOException {
+        var properties = new Properties();
+        try (InputStream metadata = loader.getResourceAsStream("JGROUPS_VERSION.properties")) {
+            if (metadata != null) {
+                properties.load(metadata);
+            }
+        }
+        String found = properties.getProperty("jgroups.version", "");
+        if (found.matches("[0-4]\\..*")) {
+            throw new IllegalStateException("RaftQueue nodes need JGroups 5, and the class path has JGroups " + found
+                    + ": depend on org.jgroups:jgroups 5.4 or 5.5");
         }
     }
 

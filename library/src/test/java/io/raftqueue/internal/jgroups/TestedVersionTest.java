@@ -32,4 +32,14 @@ class TestedVersionTest {
                     .hasMessageContainingAll("has 1.1.5.Final", "depend on");
         }
     }
+
+    @Test
+    void jgroups4IsRefusedWithTheRemedy() throws IOException {
+        Files.writeString(directory.resolve("JGROUPS_VERSION.properties"), "jgroups.version=4.2.30.Final");
+        try (var loader = new java.net.URLClassLoader(
+                new java.net.URL[] {directory.toUri().toURL()}, null)) {
+            assertThatThrownBy(() -> TestedVersion.check(loader))
+                    .hasMessageContainingAll("has JGroups 4.2.30.Final", "depend on org.jgroups:jgroups ");
+        }
+    }
 }

@@ -5,6 +5,7 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftHost;
 import io.raftqueue.internal.log.SegmentedLog;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,7 +67,6 @@ public final class HardenedRaft extends NodeRaft {
         synchronous = true;
         state_machine = queues;
         log_class = WritableLog.class.getName();
-        log_dir = "the node's data directory";
         _max_log_cache_size = 0;
         impl = new HardenedFollower(this);
     }
@@ -77,7 +77,8 @@ public final class HardenedRaft extends NodeRaft {
         log_impl = new WritableLog(server);
     }
 
-    void attach(HostNode owner, SegmentedLog segments) {
+    void attach(HostNode owner, SegmentedLog segments, Path directory) {
+        log_dir = directory.toAbsolutePath().normalize().toString();
         node = owner;
         readOnlyLog = new ReadOnlyLog(segments, this::commitIndex);
     }

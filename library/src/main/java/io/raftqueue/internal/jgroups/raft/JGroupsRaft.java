@@ -8,6 +8,7 @@ import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftStorage;
 import io.raftqueue.internal.consensus.TermSearch;
 import io.raftqueue.internal.log.SegmentedLog;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -60,9 +61,9 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
     }
 
     /** Returns the handle for a channel whose stack has the {@link #protocols}. */
-    public RaftHandle attach(JChannel channel, HostNode node, SegmentedLog log) {
+    public RaftHandle attach(JChannel channel, HostNode node, SegmentedLog log, Path directory) {
         Addresses.printAsIds();
-        raft.attach(node, log);
+        raft.attach(node, log, directory);
         return new RaftHandle(channel, raft.stateMachine());
     }
 

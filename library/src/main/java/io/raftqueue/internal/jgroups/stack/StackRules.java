@@ -46,9 +46,9 @@ final class StackRules {
                 throw refusal("already belongs to a node: give each node its own channel or fork stack");
             } else if (lineage(protocol)
                     .anyMatch(type -> type.getPackageName().startsWith(RAFT.class.getPackageName()))) {
-                throw refusal(
-                        "contains " + name
-                                + " of jgroups-raft, whose stock protocols can lose acknowledged messages: remove them all; the node adds its hardened ones");
+                throw refusal("contains " + name
+                        + " of jgroups-raft, whose stock protocols can lose acknowledged messages: remove them, because the node adds its hardened ones;"
+                        + " if the application uses them itself, put FORK below them and give the node a ForkChannel");
             } else if (raftPort && isOneOf(protocol, NOT_ON_RAFT_PORT)) {
                 throw refusal("contains " + name + ", which does not work on RaftPortTransport: remove it, or use TCP");
             } else if (raftPort && isOneOf(protocol, OWN_PORT)) {

@@ -151,7 +151,7 @@ final class ReplicaStack {
             }
             network.sendThrough(peers.links());
             var engine = new JGroupsRaft(id(), transport);
-            this.channel = new NodeChannel(peers, engine, node, log);
+            this.channel = new NodeChannel(peers, engine, node, log, options.directory());
             directory.recordTransport(stored);
             this.core = new ReplicaFacade(new Environment(
                     new LocalNode(

@@ -19,6 +19,9 @@ import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
 import org.jgroups.protocols.FORK;
+import org.jgroups.protocols.raft.FileBasedLog;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.raft.blocks.ReplicatedStateMachine;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.AfterEach;
@@ -144,5 +147,53 @@ class SharedChannelTest {
 
         own.close();
         assertThatThrownBy(() -> cluster.queue(1).send("late")).hasMessageContaining("its JGroups channel was closed");
+    }
+
+    @Test
+    @Tag("slow")
+    void theApplicationsOwnRaftRunsAboveFork() throws Exception {
+        List<ReplicatedStateMachine<String, String>> maps = new ArrayList<>();
+        for (int node = 1; node <= 3; node++) {
+            JChannel main = channelWith(node, "<FORK/>" + stockRaft(node));
+            maps.add(new ReplicatedStateMachine<>(main));
+            var fork = new ForkChannel(main.connect("application"), "queue", "queue");
+            cluster.start(node, builder -> builder.members(cluster.members()).jgroupsChannel(fork));
+        }
+        await().atMost(Stacks.TIMEOUT)
+                .untilAsserted(() -> assertThat(applications)
+                        .extracting(main -> main.getProtocolStack()
+                                .<RAFT>findProtocol(RAFT.class)
+                                .leader())
+                        .doesNotContainNull());
+
+        maps.get(0).put("color", "red");
+        cluster.queue(1).send("order");
+        assertThat(cluster.queue(2).take()).isEqualTo("order");
+        assertThat(maps.get(1).put("color", "green")).isEqualTo("red");
+
+        cluster.close();
+        assertThat(maps.get(2).put("color", "blue")).isEqualTo("green");
+    }
+
+    @Test
+    void theApplicationsOwnRaftBelowForkIsRefusedWithTheRemedy() throws Exception {
+        JChannel main = channelWith(1, stockRaft(1) + "<FORK/>").connect("application");
+        var fork = new ForkChannel(main, "queue", "queue");
+
+        assertThatThrownBy(
+                        () -> cluster.startAt(1, builder -> builder.standalone().jgroupsChannel(fork)))
+                .hasMessageContainingAll("of jgroups-raft", "put FORK below them");
+    }
+
+    private JChannel channelWith(int node, String protocols) throws Exception {
+        String xml = Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), protocols);
+        JChannel main = Stacks.channel(xml, cluster.port(node));
+        applications.add(main);
+        return main;
+    }
+
+    private String stockRaft(int node) {
+        return "<raft.ELECTION/><raft.RAFT members=\"a1,a2,a3\" raft_id=\"a%d\" log_class=\"%s\" log_dir=\"%s\"/><raft.REDIRECT/>"
+                .formatted(node, FileBasedLog.class.getName(), directory);
     }
 }
