@@ -372,4 +372,8 @@ public final class Consensus {
     public List<FollowerStatus> followers(long now) {
         return server.leadership == null ? List.of() : server.leadership.status(now);
     }
+
+    public ConsensusOptions options() {
+        return server.options;
+    }
 }

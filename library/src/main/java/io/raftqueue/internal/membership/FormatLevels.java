@@ -65,6 +65,11 @@ public final class FormatLevels {
         expected = lowestKnown;
     }
 
+    /** Returns the highest level in the applied log, which every new member has to read. */
+    int required() {
+        return appliedLevel;
+    }
+
     /** Returns the last known level of a member, or 0 if it has never reported one. */
     int lastKnown(Member member) {
         return lastKnown.getOrDefault(member.incarnation(), 0);

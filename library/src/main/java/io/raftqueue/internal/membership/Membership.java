@@ -18,6 +18,7 @@ import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
+import io.raftqueue.internal.net.PeerMessage.MemberReport;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.HashMap;
@@ -73,6 +74,8 @@ public final class Membership {
     private final MembershipRequests requests;
     private final MembershipChanges changes;
     private final FormatLevels formats;
+    private final MemberLevels levels;
+    private final MemberReports reports;
     private final Rejections rejections;
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
@@ -122,8 +125,11 @@ public final class Membership {
         this.transports = new TransportConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
-        this.changes = new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability);
         this.formats = new FormatLevels(self.incarnation());
+        this.levels = new MemberLevels(peers);
+        this.reports = new MemberReports(self.incarnation(), consensus, peers, replica::appliedIndex);
+        this.changes =
+                new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability, peers, formats);
         this.rejections = new Rejections(consensus, peers);
     }
 
@@ -188,13 +194,14 @@ public final class Membership {
 
     /** Periodically announces to the other members that this node is up, and whether its disk is nearly full. */
     public void announce(boolean storageFull, long now) {
+        reports.tick(now);
         health.tick(consensus.configuration(), storageFull, now);
         announceMove(now);
         updateFormatLevels(consensus.configuration());
     }
 
     private void updateFormatLevels(@Nullable Configuration configuration) {
-        formats.update(configuration, member -> peers.pollFormatLevel(member, formats.lastKnown(member)));
+        formats.update(configuration, member -> levels.poll(member, formats.lastKnown(member)));
     }
 
     /** Handles a message. The sender is not necessarily a member. */
@@ -203,9 +210,15 @@ public final class Membership {
             return;
         }
         peers.recordAddress(e.sender(), e.senderAddress());
+        levels.onMessage(e.sender(), e.senderAddress());
         PeerMessage message = e.message();
         if (message instanceof Hello hello) {
+            if (e.clusterId() != null && e.clusterId().equals(cluster.id())) { // a member may be probing for the level
+                peers.send(e.senderAddress(), e.sender(), reports.current());
+            }
             peers.send(e.senderAddress(), e.sender(), helloResponse(knows(e), hello.probedAddress()));
+        } else if (message instanceof MemberReport report) {
+            onReport(e, report, now);
         } else if (message instanceof HelloResponse response) {
             onHelloResponse(e, response, now);
         } else if (message instanceof Admin request && filter.isForSelf(e)) {
@@ -228,9 +241,18 @@ public final class Membership {
         }
     }
 
+    private void onReport(Envelope e, MemberReport report, long now) {
+        if (Objects.equals(e.clusterId(), cluster.id()) && consensus.member(e.sender()) != null) {
+            levels.onStated(e.sender(), report.formatLevel());
+            updateFormatLevels(consensus.configuration());
+            changes.onReport(e.sender(), report.appliedIndex(), now);
+        }
+    }
+
     public void onPeerLost(UUID peer) {
         health.lost(peer);
-        peers.onLost(peer);
+        levels.onLost(peer);
+        changes.onPeerLost(peer);
     }
 
     /** Whether this cluster has a member with the sender's name and address. */

@@ -31,18 +31,16 @@ final class MembershipChanges {
     static final int MAX_MEMBERS = 7;
     /** The maximum number of concurrent requests. Further requesters must retry. */
     static final int MAX_TASKS = 256;
-    /** A learner that lags by at most this many entries is promoted. */
-    static final long PROMOTION_LAG = 200;
 
     /** A joining node retries within this time. */
     private static final long JOIN_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long HELLO_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
     private static final long HELLO_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** A connection may report the format level after the response to a Hello. The promotion checks it again. */
+    private static final long LEVEL_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
     /** A new leader has to wait this long to know which members are up. */
     private static final long FIRST_CONTACT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-
-    private static final long PROMOTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** Sends responses to the requester, which may be this node. */
     interface Responder {
@@ -56,6 +54,8 @@ final class MembershipChanges {
     private final ObjLongConsumer<String> hello;
     private final Responder responder;
     private final Reachability reachability;
+    private final Peers peers;
+    private final FormatLevels formats;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
      * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
@@ -71,7 +71,7 @@ final class MembershipChanges {
     /** When non-voters were removed. Their own join may be between two retries. */
     private final Map<UUID, Long> removedAt = new HashMap<>();
 
-    private long promotedAt;
+    private final Map<UUID, CatchUp> learners = new HashMap<>();
 
     /**
      * @param hello sends a Hello to a Raft address, at the given time
@@ -81,12 +81,16 @@ final class MembershipChanges {
             Consensus consensus,
             ObjLongConsumer<String> hello,
             Responder responder,
-            Reachability reachability) {
+            Reachability reachability,
+            Peers peers,
+            FormatLevels formats) {
         this.self = self;
         this.consensus = consensus;
         this.hello = hello;
         this.responder = responder;
         this.reachability = reachability;
+        this.peers = peers;
+        this.formats = formats;
     }
 
     private boolean isLeader() {
@@ -152,6 +156,23 @@ final class MembershipChanges {
     void onLeadershipLost() {
         tasks.values().forEach(t -> respond(t, new Verdict(Status.TRY_AGAIN, "")));
         tasks.clear();
+        learners.clear();
+    }
+
+    void onReport(UUID member, long appliedIndex, long now) {
+        if (consensus.serving() && !current().isVoter(member)) {
+            catchUpOf(member, now).onReport(appliedIndex, now);
+        }
+    }
+
+    /** A learner that disconnects may have died, so its progress no longer counts. */
+    void onPeerLost(UUID peer) {
+        learners.remove(peer);
+    }
+
+    private CatchUp catchUpOf(UUID learner, long now) {
+        return learners.computeIfAbsent(
+                learner, unused -> new CatchUp(consensus.options().electionTimeoutMin(), consensus.commitIndex(), now));
     }
 
     void tick(long now) {
@@ -234,6 +255,17 @@ final class MembershipChanges {
         Verdict inUse = checkNotInUse(wanted, known != null, now);
         if (inUse != null) {
             return inUse;
+        }
+        if (!wanted.voter()) {
+            int level = peers.formatLevelAt(request.raftAddress());
+            if (level == 0 && now - task.since < LEVEL_WAIT_NANOS && now - task.deadline < 0) {
+                return null;
+            }
+            if (level > 0 && level < formats.required()) {
+                return conflict(request.id() + " runs an older release, which reads format level " + level
+                        + ", but this cluster's log has level " + formats.required()
+                        + ": start it with the release that the members run");
+            }
         }
         if (!wanted.equals(known)) {
             Configuration next = withoutReplaced(wanted).with(wanted);
@@ -369,15 +401,16 @@ final class MembershipChanges {
         }
     }
 
-    /** Promotes learners, one at a time. If the consensus module rejects an unresponsive one, the next is tried. */
+    /** Promotes the learners that have caught up and can read the log, one at a time. */
     private void promote(long now) {
-        if (now - promotedAt < PROMOTION_PAUSE_NANOS) {
-            return;
-        }
+        learners.keySet()
+                .removeIf(id -> current().member(id) == null || current().isVoter(id));
         for (FollowerStatus f : consensus.followers(now)) {
             Member m = f.member();
-            if (consensus.configurationCommitted() && !m.voter() && f.match() > 0 && f.lag() <= PROMOTION_LAG) {
-                promotedAt = now;
+            if (!m.voter()
+                    && catchUpOf(m.incarnation(), now).advance(f, consensus.commitIndex(), now)
+                    && formats.lastKnown(m) >= formats.required()
+                    && consensus.configurationCommitted()) {
                 change(
                         current().with(new Member(m.id(), m.incarnation(), m.raftAddress(), m.httpAddress(), true)),
                         false,

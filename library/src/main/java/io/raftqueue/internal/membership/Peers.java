@@ -4,7 +4,6 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
-import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -25,12 +24,6 @@ final class Peers {
     /** The addresses of the most recent senders. */
     private final Map<UUID, String> lastAddresses = mostRecent();
 
-    /** The last sender from each address, until it disconnects or a new format level is reported there. */
-    private final Map<String, UUID> lastSenders = mostRecent();
-
-    /** The last format level that was reported at each member's address. */
-    private final Map<UUID, Integer> lastLevels = mostRecent();
-
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {
         this.self = self;
         this.network = network;
@@ -38,7 +31,8 @@ final class Peers {
         this.cluster = cluster;
     }
 
-    private static <K, V> Map<K, V> mostRecent() {
+    /** Returns a map that forgets its least recently used keys, so that strangers cannot fill the heap. */
+    static <K, V> Map<K, V> mostRecent() {
         return new LinkedHashMap<>(MAX_ADDRESSES, 0.75f, true) {
             private static final long serialVersionUID = 1L;
 
@@ -51,11 +45,6 @@ final class Peers {
 
     void recordAddress(UUID peer, String raftAddress) {
         lastAddresses.put(peer, raftAddress);
-        lastSenders.put(raftAddress, peer);
-    }
-
-    void onLost(UUID peer) {
-        lastSenders.values().removeIf(peer::equals);
     }
 
     /** @param to null if it is not known which node listens at this address */
@@ -83,31 +72,9 @@ final class Peers {
         return network.authenticatesPeers();
     }
 
-    /**
-     * Returns the member's format level, or 0 if it is not known. A connection reports that of whichever node listens at
-     * the address, and members may have swapped theirs. So a level above {@code known} counts only once the member has
-     * sent from there, and any other level unless another node has. A silent member is probed, because a new one
-     * contacts only the leader until it has its snapshot.
-     */
-    int pollFormatLevel(Member member, int known) {
-        String address = address(member);
-        int level = network.formatLevel(address);
-        Integer before = level == 0 ? null : lastLevels.put(member.incarnation(), level);
-        if (level <= known) {
-            UUID sender = lastSenders.get(address);
-            return sender == null || sender.equals(member.incarnation()) ? level : 0;
-        }
-        boolean changed = before == null || before != level;
-        if (changed && before != null) { // an upgrade, or another node that has not sent anything yet
-            lastSenders.remove(address);
-        }
-        if (member.incarnation().equals(lastSenders.get(address))) {
-            return level;
-        }
-        if (changed) {
-            send(address, null, new Hello(address));
-        }
-        return 0;
+    /** Returns the format level of whichever node listens at this address, or 0 if it is not known. */
+    int formatLevelAt(String raftAddress) {
+        return network.formatLevel(raftAddress);
     }
 
     /** Why messages to it fail, or null if they do not. */
@@ -130,7 +97,7 @@ final class Peers {
                 : null;
     }
 
-    private String address(Member member) {
+    String address(Member member) {
         String lastAddress = lastAddresses.get(member.incarnation());
         return lastAddress != null ? lastAddress : member.raftAddress();
     }

@@ -11,9 +11,11 @@
  *     ignored.
  * <li>{@code Discovery}: how a new node bootstraps or finds a cluster.
  * <li>{@code MembershipRequests}: forwards joins and removals to the leader; {@code MembershipChanges}: how the leader
- *     carries them out, one server at a time.
+ *     carries them out, one server at a time; {@code CatchUp}: when a learner may vote.
  * <li>{@code PeerHealth}: which members are up and have disk space; {@code Reachability}: which also respond, and may
- *     become leader; {@code FormatLevels}: which commands all members can read.
+ *     become leader.
+ * <li>{@code MemberReports}: what this node states about itself; {@code MemberLevels}: which format level each member
+ *     has; {@code FormatLevels}: which commands all members can read.
  * </ul>
  *
  * <p>Owned by the Raft thread. Invariants: a node is never in two clusters, and a configuration never changes by more

@@ -64,13 +64,14 @@ public final class PeerCodec {
     /** Encodes the envelope without copying its data. */
     public static ByteParts encodeParts(Envelope e) {
         WireWriter head = new WireWriter(192);
-        int tag = MESSAGES.tag(e.message());
+        PeerMessage message = e.message() instanceof PeerMessage.MemberReport report ? report.wrap() : e.message();
+        int tag = MESSAGES.tag(message);
         head.putByte(VERSION).putByte(tag);
         putUuid(head, e.clusterId());
         head.putUuid(e.sender()).putShortString(e.senderId()).putShortString(e.senderAddress());
         putUuid(head, e.target());
-        MESSAGES.write(tag, e.message(), head);
-        ByteParts data = e.message().data();
+        MESSAGES.write(tag, message, head);
+        ByteParts data = message.data();
         return data == null
                 ? head.toParts()
                 : head.putInt(data.size()).toParts().concat(data);

@@ -7,6 +7,8 @@ import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -333,7 +335,34 @@ public sealed interface PeerMessage {
             long requestId = in.getLong();
             Status status = Status.read(in);
             String text = in.getShortString("text");
-            return new AdminResponse(requestId, status.refinedBy(text), text);
+            return MemberReport.unwrap(new AdminResponse(requestId, status.refinedBy(text), text));
+        }
+    }
+
+    /**
+     * States the highest format level that the sender reads, and the last entry that it has applied.
+     *
+     * <p>Releases up to 0.5.0 close the connection at an unknown tag, and a receiver may be rolled back to one of them while
+     * a message is queued. So this message has no tag of its own. It travels as an {@link AdminResponse} to a request that
+     * nobody makes, which every release reads and ignores.
+     */
+    record MemberReport(int formatLevel, long appliedIndex) implements PeerMessage {
+        private static final long REQUEST_ID = -1;
+        private static final Pattern TEXT = Pattern.compile("level=([1-9]\\d{0,2}) applied=(0|[1-9]\\d{0,17})");
+
+        AdminResponse wrap() {
+            return new AdminResponse(
+                    REQUEST_ID, AdminResponse.Status.TRY_AGAIN, "level=" + formatLevel + " applied=" + appliedIndex);
+        }
+
+        /** Returns the report in this response, or the response itself if it carries none. */
+        private static PeerMessage unwrap(AdminResponse response) {
+            Matcher fields = TEXT.matcher(response.text);
+            return response.requestId == REQUEST_ID
+                            && response.outcome == AdminResponse.Status.TRY_AGAIN
+                            && fields.matches()
+                    ? new MemberReport(Integer.parseInt(fields.group(1)), Long.parseLong(fields.group(2)))
+                    : response;
         }
     }
 

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ public class PeerCodecTest {
     private static final UUID CLUSTER = new UUID(0x1111, 0x2222);
     private static final UUID SENDER = new UUID(0x3333, 0x4444);
     private static final UUID TARGET = new UUID(0x5555, 0x6666);
+    private static final Envelope REPORT = from(new PeerMessage.MemberReport(9, 1234));
 
     static Envelope from(PeerMessage message) {
         return new Envelope(CLUSTER, SENDER, "node01", "app1:3001", TARGET, message);
@@ -104,8 +106,20 @@ public class PeerCodecTest {
     }
 
     @Test
+    void reportIsEncodedAsAResponseThatEveryReleaseIgnores() {
+        byte[] bytes =
+                PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=1234")));
+        assertThat(PeerCodec.encode(REPORT)).isEqualTo(bytes);
+        assertThat(PeerCodec.decode(bytes)).isEqualTo(REPORT);
+
+        Envelope unknown =
+                from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=" + "9".repeat(19)));
+        assertThat(PeerCodec.decode(PeerCodec.encode(unknown))).isEqualTo(unknown);
+    }
+
+    @Test
     void everyMessageIsPinned() {
-        assertThat(all().values().stream()
+        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT))
                         .<Class<?>>map(envelope -> envelope.message().getClass()))
                 .contains(PeerMessage.class.getPermittedSubclasses());
     }

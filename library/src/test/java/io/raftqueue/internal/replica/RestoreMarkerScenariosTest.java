@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.PeerMessage;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -76,7 +77,11 @@ class RestoreMarkerScenariosTest {
             scenario.nodes.start(member);
         }
         long held = restarted.core.log.lastIndex();
-        scenario.network = (to, message) -> to != restarted || restarted.core.log.lastIndex() == held;
+        // The member receives no pre-votes, so another one is elected.
+        scenario.network = (to, message) -> to != restarted
+                || (restarted.core.log.lastIndex() == held
+                        && !(message instanceof PeerMessage.Consensus c
+                                && c.envelope().message() instanceof RaftMessage.PreVoteResponse));
         scenario.within(30, () -> restarted.core.log.lastIndex() > held);
         assertThat(restarted.leads()).isFalse();
         assertThat(restarted.core.state().appliedIndex()).isLessThanOrEqualTo(held);

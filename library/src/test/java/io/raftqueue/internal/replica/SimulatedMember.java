@@ -13,6 +13,7 @@ import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
@@ -59,6 +60,11 @@ final class SimulatedMember extends NoOpEvents {
 
     /** Called before each step of the Raft thread. It can stall the thread by advancing the time. */
     Consumer<BatchStep> atStep = step -> {};
+
+    /** The format level that connections to this member report. */
+    int formatLevel = CommandCodec.LEVEL;
+    /** False for a member that stands for a release up to 0.5.0. */
+    boolean sendsReports = true;
 
     boolean up;
     /** Whether the data directory has been opened before. */
@@ -130,9 +136,24 @@ final class SimulatedMember extends NoOpEvents {
         return now() / SimulatedNodes.MILLI + wallClockOffset;
     }
 
-    private void send(String to, PeerMessage.Envelope message) {
-        atStep.accept(BatchStep.SEND);
-        nodes.send(this, to, message);
+    private final class Connections implements PeerNetwork {
+        @Override
+        public void send(String to, PeerMessage.Envelope message) {
+            atStep.accept(BatchStep.SEND);
+            if (sendsReports || !(message.message() instanceof PeerMessage.MemberReport)) {
+                nodes.send(SimulatedMember.this, to, message);
+            }
+        }
+
+        @Override
+        public int formatLevel(String raftAddress) {
+            for (SimulatedMember other : nodes.members) {
+                if (other.address.equals(raftAddress)) {
+                    return other.formatLevel;
+                }
+            }
+            return CommandCodec.LEVEL;
+        }
     }
 
     /** Samples the clocks and then runs the step, as the Raft thread does. */
@@ -156,7 +177,7 @@ final class SimulatedMember extends NoOpEvents {
                 nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
                 nodes.engines.onStart(slot).newFactory(name),
                 log,
-                this::send,
+                new Connections(),
                 Runnable::run,
                 diskTasks::add,
                 nodes.asyncFsync ? this::force : Runnable::run,

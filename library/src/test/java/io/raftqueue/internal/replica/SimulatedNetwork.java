@@ -28,6 +28,11 @@ final class SimulatedNetwork {
     /** The total outbound bandwidth of a member. Zero means unlimited, and bytes are then not counted. */
     long bytesPerSecond;
 
+    /** The bandwidth for bulk data to each member behind a slow link, or 0. Unused with {@link #bytesPerSecond}. */
+    final long[] inboundBytesPerSecond = new long[SLOTS];
+
+    private final long[] inboundBusyUntil = new long[SLOTS];
+
     long oneWayNanos;
     /** Mutant switch: if false, heartbeats queue behind bulk data. */
     boolean separateBulkChannel = true;
@@ -54,6 +59,14 @@ final class SimulatedNetwork {
         sent++;
         if (bytesPerSecond > 0) {
             sendBytes(from, to, message);
+        } else if (inboundBytesPerSecond[to] > 0) {
+            long arrival = nodes.now;
+            if (message.message().isBulk()) {
+                arrival = Math.max(arrival, inboundBusyUntil[to])
+                        + PeerCodec.encode(message).length * 1_000_000_000L / inboundBytesPerSecond[to];
+                inboundBusyUntil[to] = arrival;
+            }
+            enqueue(links[from][to], new Frame(message, arrival + oneWayNanos));
         } else {
             boolean coded = sent % CODEC_INTERVAL == 0;
             enqueueMessage(from, to, coded ? PeerCodec.decode(PeerCodec.encode(message)) : message);

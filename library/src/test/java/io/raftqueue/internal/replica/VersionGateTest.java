@@ -14,6 +14,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
@@ -269,6 +270,43 @@ class VersionGateTest {
         node.advance(core, 20);
 
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_1);
+    }
+
+    /** A newer node has taken the member's address, and the member's disconnect has not been noticed yet. */
+    @Test
+    void aConnectionNeverRaisesTheLevelThatAMemberHasStated() {
+        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL_8, 0));
+        reportLevel(CommandCodec.LEVEL);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
+    }
+
+    @Test
+    void aStatedLevelCountsWithoutAConnectionToTheMember() {
+        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL, 0));
+        core.peerLost(IsolatedCore.LEADER);
+        node.advance(core, 20);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
+    }
+
+    @Test
+    void connectionsCountAgainAfterARollbackToAReleaseThatStatesNothing() {
+        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL, 0));
+        reportLevel(CommandCodec.LEVEL_7);
+        reportLevel(0);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_7);
+        reportLevel(CommandCodec.LEVEL_8);
+        assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
+    }
+
+    @Test
+    void aMemberStatesItsLevelEverySecond() {
+        node.advance(core, 20);
+        node.sentMessages.clear();
+        node.advance(core, 3_000);
+        assertThat(node.sentMessages)
+                .filteredOn(PeerMessage.MemberReport.class::isInstance)
+                .hasSize(3)
+                .containsOnly(new PeerMessage.MemberReport(CommandCodec.LEVEL, core.appliedIndex()));
     }
 
     /** Until it has its snapshot, a new member knows only the leader. */

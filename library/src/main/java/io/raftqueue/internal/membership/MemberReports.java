@@ -1,0 +1,57 @@
+package io.raftqueue.internal.membership;
+
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.net.PeerMessage.MemberReport;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** Tells the other members this node's format level and applied index. Owned by the Raft thread. */
+final class MemberReports {
+    static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final UUID self;
+    private final Consensus consensus;
+    private final Peers peers;
+    private final LongSupplier appliedIndex;
+    private boolean sent;
+    private long sentAt;
+    private long indexSentToLeader;
+
+    MemberReports(UUID self, Consensus consensus, Peers peers, LongSupplier appliedIndex) {
+        this.self = self;
+        this.consensus = consensus;
+        this.peers = peers;
+        this.appliedIndex = appliedIndex;
+    }
+
+    MemberReport current() {
+        return new MemberReport(CommandCodec.LEVEL, appliedIndex.getAsLong());
+    }
+
+    /** Reports to all members at each interval. A learner also reports any progress to the leader, which awaits it. */
+    void tick(long now) {
+        Configuration configuration = consensus.configuration();
+        UUID leader = consensus.leader(); // a learner's configuration may not contain the leader yet
+        boolean due = !sent || now - sentAt >= INTERVAL_NANOS;
+        boolean progressed = consensus.role() == RaftRole.LEARNER && appliedIndex.getAsLong() != indexSentToLeader;
+        if ((due || progressed) && leader != null && !leader.equals(self)) {
+            indexSentToLeader = appliedIndex.getAsLong();
+            peers.send(leader, current());
+        }
+        if (due) {
+            sent = true;
+            sentAt = now;
+            for (Member member : configuration == null ? List.<Member>of() : configuration.members()) {
+                if (!member.incarnation().equals(self) && !member.incarnation().equals(leader)) {
+                    peers.send(member.incarnation(), member, current());
+                }
+            }
+        }
+    }
+}
