@@ -18,6 +18,7 @@ import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.deadletter.ErrorGroups;
 import io.raftqueue.internal.deadletter.MovedDeadLetters;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.InternalNode;
@@ -41,6 +42,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
@@ -383,8 +385,8 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String requeue(long id) {
         if (!PlainErrors.call(() -> queue().deadLetters().requeue(id))) {
-            throw new IllegalArgumentException(
-                    "message " + id + " is not a dead letter of queue " + name + ": browseDead shows them");
+            throw new IllegalArgumentException("message " + id + " is not a dead letter of queue " + name
+                    + ": browseDead shows them" + topicWarning());
         }
         return "message " + id + " is ready again, in its old place";
     }
@@ -407,7 +409,7 @@ final class QueueBean implements QueueMXBean {
     private String start(RedriveOptions options) {
         Consumer<String> authorize = other -> CurrentCaller.authorize(Operation.MANAGE, name, other);
         return PlainErrors.call(
-                () -> node.startRedrive(queue(), options, authorize).toString());
+                () -> node.startRedrive(queue(), options, authorize).toString() + topicWarning());
     }
 
     @Override
@@ -432,8 +434,8 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String release(long id) {
         if (!PlainErrors.call(() -> queue().release(id))) {
-            throw new IllegalArgumentException(
-                    "message " + id + " of queue " + name + " is neither delayed nor leased: browse shows the states");
+            throw new IllegalArgumentException("message " + id + " of queue " + name
+                    + " is neither delayed nor leased: browse shows the states" + topicWarning());
         }
         return "message " + id + " is ready";
     }
@@ -499,8 +501,10 @@ final class QueueBean implements QueueMXBean {
                 .filter(all ? List.of() : FilterText.conditions(filter))
                 .dropWhenFull(!blockWhenFull);
         return PlainErrors.call(() -> {
+            List<SubscriptionStatus> before = queue().subscriptions();
             queue().addSubscription(subscription);
-            return "topic " + name + " forwards to " + subscription;
+            return "topic " + name + " forwards to " + subscription
+                    + lines(node.subscriptionWarnings(name, before, List.of(subscription)));
         });
     }
 
@@ -511,8 +515,9 @@ final class QueueBean implements QueueMXBean {
                 .map(queue -> authorized(Operation.CONVERT, queue))
                 .toList();
         return PlainErrors.call(() -> {
+            List<SubscriptionStatus> before = queue().subscriptions();
             queue().convertToTopic(all);
-            return "topic " + name + " forwards to " + all;
+            return "topic " + name + " forwards to " + all + lines(node.subscriptionWarnings(name, before, all));
         });
     }
 
@@ -566,8 +571,8 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String delete(long id) {
         if (!PlainErrors.call(() -> queue().delete(id))) {
-            throw new IllegalArgumentException(
-                    "message " + id + " was not deleted from queue " + name + ": it does not exist, or it is leased");
+            throw new IllegalArgumentException("message " + id + " was not deleted from queue " + name
+                    + ": it does not exist, or it is leased" + topicWarning());
         }
         return "message " + id + " is deleted, on all members";
     }
@@ -585,7 +590,7 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String changeSetting(String name, String value) {
         change(QueueSetting.named(name), value.trim());
-        return name + " of queue " + this.name + " is " + value.trim() + " now, on all members";
+        return name + " of queue " + this.name + " is " + value.trim() + " now, on all members" + settingWarnings(name);
     }
 
     @Override
@@ -601,8 +606,22 @@ final class QueueBean implements QueueMXBean {
         String checked = QueueSetting.named("timeToLive").checked(timeToLive.trim());
         return PlainErrors.call(() -> {
             queue().extendTimeToLive(Objects.requireNonNull(TimeText.parse(checked)));
-            return "timeToLive of queue " + name + " is " + checked + " now, also for its stored messages";
+            return "timeToLive of queue " + name + " is " + checked + " now, also for its stored messages"
+                    + settingWarnings("timeToLive");
         });
+    }
+
+    private String settingWarnings(String setting) {
+        return lines(
+                node.settingWarnings(name, QueueSetting.named(setting)::equals).join());
+    }
+
+    private String topicWarning() {
+        return node.isTopic(name) ? lines(List.of(Effects.ofManaging(name, node.subscriberNames(name)))) : "";
+    }
+
+    private static String lines(List<String> warnings) {
+        return warnings.stream().map(warning -> "\nwarning: " + warning).collect(Collectors.joining());
     }
 
     private void change(QueueSetting setting, String value) {
@@ -616,7 +635,8 @@ final class QueueBean implements QueueMXBean {
         return PlainErrors.call(() -> {
             MessageStatus<EncodedMessage> found = queue().find(name);
             if (found == null) {
-                throw new IllegalArgumentException("queue " + this.name + " has no message named " + name);
+                throw new IllegalArgumentException(
+                        "queue " + this.name + " has no message named " + name + topicWarning());
             }
             return MessageRow.of(found);
         });

@@ -444,4 +444,27 @@ class TopicsTest {
         }
         assertThat(InternalNode.behind(provider).topicsWithWorkers()).isEmpty();
     }
+
+    @Test
+    void theRemedyForAFullSubscriberKeepsItsFilter() throws IOException {
+        fillSubscribers();
+
+        assertThat(get("/overview").path("troubles").toString())
+                .contains("queue subscribe " + name + " " + billing + " --filter='!free' --drop-when-full");
+    }
+
+    @Test
+    void aSubscriptionSaysWhatItReplacesAndWhichSettingsItBypasses() throws IOException {
+        String put = "PUT " + path + "/subscriptions/" + billing;
+        assertThat(request(put, "{'filter':{'city':'Zürich'}}").header("Queue-Warning"))
+                .isNull();
+        assertThat(request(put, "{'filter':{'city':'Zürich'},'dropWhenFull':true}")
+                        .header("Queue-Warning"))
+                .isNull();
+        orders.changeSettings(Map.of("paused", "true"));
+
+        assertThat(request(put, "").header("Queue-Warning"))
+                .contains("had the filter city=Z\\u00fcrich and dropWhenFull", "regardless of \"paused\"");
+        assertThat(get("/overview").path("troubles").toString()).contains("forwards its sends regardless", billing);
+    }
 }

@@ -142,6 +142,17 @@ public interface QueueBackend extends AutoCloseable {
         return queueStats(queue);
     }
 
+    /** Like {@link #queueStats}, but a client's may have any age, and never cost a request. */
+    default @Nullable ReplicatedQueueStats cachedQueueStats(String queue) {
+        return queueStats(queue);
+    }
+
+    /** The queues that {@linkplain ReplicatedQueueStats#feeds feed} this one, as applied here. A client gets those that it may browse. */
+    default CompletableFuture<List<ReplicatedQueueStats>> sources(String queue, long deadlineNanos) {
+        return CompletableFuture.completedFuture(
+                allQueueStats().stream().filter(other -> other.feeds(queue)).toList());
+    }
+
     /** Returns the stats of all queues as applied here. Never blocks. */
     List<ReplicatedQueueStats> allQueueStats();
 

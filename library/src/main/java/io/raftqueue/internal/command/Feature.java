@@ -50,6 +50,9 @@ public enum Feature {
     /** The W3C trace of an SQS request is not shown as message attributes. */
     HIDDEN_REQUEST_TRACE(CommandCodec.LEVEL_9),
 
+    /** A client can ask which topics and queues pass messages to a queue. */
+    SOURCES(CommandCodec.LEVEL_10),
+
     /** A refusal says exactly what is full, and a client decodes the causes of failures. */
     ERROR_CAUSES(CommandCodec.LEVEL_10);
 

@@ -349,6 +349,12 @@ public record ReplicatedQueueStats(
         return settings().get(Setting.KEEP_OUTCOMES) > 0;
     }
 
+    /** Whether the other queue is its dead-letter queue, or one of its listed subscribers. */
+    public boolean feeds(String other) {
+        return other.equals(settings.deadLetterQueue())
+                || (isTopic() && topic.queues().contains(other));
+    }
+
     /** Whether the queue forwards its sends instead of storing them. */
     public boolean isTopic() {
         return topic.isTopic();

@@ -23,7 +23,7 @@ public final class TopicRefusals {
                 subscriber + " is full"
                         + forTenant(refused.tenant())
                         + ", and all subscribers get a message or none; consume or purge its messages, raise its limit,"
-                        + " or subscribe it with dropWhenFull";
+                        + " or subscribe it with dropWhenFull and the same filter (\"queue status\" shows the whole command)";
             case TOO_LARGE ->
                 subscriber + " accepts no message as large as " + message
                         + " (its setting maxMessageBytes); send a reference, or raise the limit";

@@ -1,8 +1,12 @@
 package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.SendOptions;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.settings.Effects;
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.InternalNode;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,7 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +30,10 @@ final class EffectWarnings {
     private static final long CHECK_INTERVAL_SECONDS = 1;
     private static final long REPEAT_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final String RECEIVING = "receiving";
+    private static final String MANAGING = "managing";
+
+    /** A call that has succeeded waits no longer than this for each lookup that its warning needs. */
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
     private record Subject(String queue, String kind) {}
 
@@ -36,6 +47,9 @@ final class EffectWarnings {
     /** When each warning of the last hour was logged, oldest first. */
     @GuardedBy("this")
     private final Map<Subject, Long> logged = new LinkedHashMap<>();
+
+    /** See {@link InternalNode#onCallWarning}. */
+    volatile Consumer<String> listener = warning -> {};
 
     EffectWarnings(ReplicatedNode node) {
         this.node = node;
@@ -62,33 +76,116 @@ final class EffectWarnings {
         checkScheduled.set(false);
         for (String queue : List.copyOf(consumed)) {
             consumed.remove(queue);
-            warnIfTopic(
-                    queue,
-                    RECEIVING,
-                    subscribers -> "this process consumes a queue that forwards its sends: "
-                            + Effects.ofReceiving(queue, subscribers));
+            checkConsumer(queue);
             if (node.consumers.callerCount(queue) > 0) {
                 onReceiving(queue);
             }
         }
     }
 
-    private void warnIfTopic(String queue, String kind, Function<List<String>, String> warning) {
-        var subject = new Subject(queue, kind);
+    private void checkConsumer(String queue) {
+        var subject = new Subject(queue, RECEIVING);
         if (!isTopic(queue)) {
             forget(subject);
         } else if (isDue(subject)) {
-            var unused = subscribers(queue).thenApply(warning).thenAccept(LOG::warn);
+            var unused = subscribers(queue)
+                    .thenAccept(names -> LOG.warn("a consumer uses a topic: {}", Effects.ofReceiving(queue, names)));
         }
+    }
+
+    /** Call it after the response, which gives a client the stats. The future never fails. */
+    CompletableFuture<?> onManaged(String queue) {
+        ReplicatedQueueStats stats = node.backend.cachedQueueStats(queue);
+        return stats != null && stats.isTopic() && isDue(new Subject(queue, MANAGING))
+                ? subscribers(queue).thenAcceptAsync(names -> report(Effects.ofManaging(queue, names)), node.threads)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns false if the settings of the queue are not known yet. */
+    boolean onSending(String queue, SendOptions options) {
+        ReplicatedQueueStats stats = node.backend.cachedQueueStats(queue);
+        String warning = Effects.ofSend(stats, options);
+        if (warning != null) {
+            reportOnce(queue, warning);
+        }
+        return stats != null;
+    }
+
+    /** Logs the warnings of {@link #ofSettings}. The future never fails. */
+    CompletableFuture<Void> onConfigured(String queue, Predicate<QueueSetting> changed) {
+        return ofSettings(queue, changed)
+                .thenAccept(warnings -> warnings.forEach(warning -> reportOnce(queue, warning)));
+    }
+
+    /** See {@link InternalNode#settingWarnings}. */
+    CompletableFuture<List<String>> ofSettings(String queue, Predicate<QueueSetting> changed) {
+        return stats(queue)
+                .thenCompose(stats -> {
+                    CompletableFuture<List<String>> own = ofOwnSettings(stats, changed);
+                    String target = stats != null && changed.test(QueueSetting.DEAD_LETTER_QUEUE)
+                            ? stats.settings().deadLetterQueue()
+                            : null;
+                    return target == null
+                            ? own
+                            : stats(target)
+                                    .thenCompose(holder -> ofOwnSettings(holder, any -> true))
+                                    .thenCombine(
+                                            own,
+                                            (second, first) -> Stream.concat(first.stream(), second.stream())
+                                                    .toList());
+                })
+                .exceptionally(failure -> {
+                    LOG.debug("the effects of the settings of queue {} cannot be checked", queue, failure);
+                    return List.of(); // the change itself has succeeded
+                });
+    }
+
+    private CompletableFuture<List<String>> ofOwnSettings(
+            @Nullable ReplicatedQueueStats queue, Predicate<QueueSetting> changed) {
+        List<String> settings = queue == null ? List.of() : Effects.inUse(queue, changed);
+        if (queue == null || settings.isEmpty()) {
+            return none();
+        }
+        CompletableFuture<List<String>> subscribers = queue.isTopic() ? subscribers(queue.name()) : none();
+        CompletableFuture<List<ReplicatedQueueStats>> sources =
+                Effects.dependOnSources(settings) ? node.backend.sources(queue.name(), deadline()) : none();
+        return subscribers.thenCombine(
+                sources,
+                (names, feeding) -> Effects.ofSettings(queue, settings, names, feeding, node.limits.maxMessageBytes()));
+    }
+
+    private static <T> CompletableFuture<List<T>> none() {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    private CompletableFuture<@Nullable ReplicatedQueueStats> stats(String queue) {
+        CompletableFuture<?> known =
+                node.backend.cachedQueueStats(queue) != null ? none() : node.backend.readBarrier(queue, deadline());
+        return known.<@Nullable ReplicatedQueueStats>thenApply(upToDate -> node.backend.cachedQueueStats(queue));
+    }
+
+    private long deadline() {
+        return node.deadline(LOOKUP_TIMEOUT);
+    }
+
+    private void reportOnce(String queue, String warning) {
+        if (isDue(new Subject(queue, warning))) {
+            report(warning);
+        }
+    }
+
+    private void report(String warning) {
+        LOG.warn(warning);
+        listener.accept(warning);
     }
 
     /** A client has to ask for the names. If that fails, the warning goes without them. */
     private CompletableFuture<List<String>> subscribers(String topic) {
-        List<String> known = node.topic(topic).queues();
+        List<String> known = node.subscriberNames(topic);
         return !known.isEmpty()
                 ? CompletableFuture.completedFuture(known)
                 : node.backend
-                        .subscribers(topic, node.deadline(node.limits.timeout()))
+                        .subscribers(topic, deadline())
                         .handle((reports, failure) -> failure != null
                                 ? known
                                 : reports.stream()

@@ -13,6 +13,8 @@ import io.raftqueue.internal.text.FilterText;
 import io.raftqueue.internal.text.HeaderFilter;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Adds, lists and removes the subscriptions of one topic. */
 final class QueueSubscriptions {
@@ -37,6 +39,10 @@ final class QueueSubscriptions {
         if (!(result instanceof Result.Configured)) {
             throw topic.node.refusals.of(topic.name(), result);
         }
+        Stream.concat(Stream.of(topic.name()), subscribers.stream().map(Subscriber::queue))
+                .map(queue -> topic.node.warnings.onConfigured(queue, any -> true))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     private static Subscriber subscriber(Subscription subscription) {

@@ -274,6 +274,16 @@ public abstract class ReplicatedNode implements InternalNode {
     }
 
     @Override
+    public CompletableFuture<List<String>> settingWarnings(String queue, Predicate<QueueSetting> changed) {
+        return warnings.ofSettings(queue, changed);
+    }
+
+    @Override
+    public void onCallWarning(Consumer<String> listener) {
+        warnings.listener = listener;
+    }
+
+    @Override
     public int queueCount() {
         return backend.allQueueStats().size();
     }

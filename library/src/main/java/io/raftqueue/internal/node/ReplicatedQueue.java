@@ -41,6 +41,7 @@ import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.Work;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.TimeText;
@@ -230,10 +231,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     private List<Long> ids(Result result) {
+        sendCommands.onResponse();
         return SendResults.ids(node, name, result);
     }
 
     private List<SendResult> results(Result result) {
+        sendCommands.onResponse();
         return SendResults.of(node, name, result);
     }
 
@@ -251,12 +254,14 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public @Nullable MessageStatus<T> find(String messageName) {
         var selection = new Selection.Named(messageName);
         awaitReadBarrier();
+        node.warnings.onManaged(name).join();
         return new Inspection<>(this, node.backend).find(selection);
     }
 
     @Override
     public @Nullable MessageStatus<T> find(long id) {
         awaitReadBarrier();
+        node.warnings.onManaged(name).join();
         return new Inspection<>(this, node.backend).find(id);
     }
 
@@ -313,6 +318,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         node.workers.onCommand();
         Command numbered = position.apply(command);
         CompletableFuture<Result> response = node.backend.submit(numbered, deadline());
+        if (Effects.manages(command)) {
+            response =
+                    response.thenCompose(result -> node.warnings.onManaged(name).thenApply(warned -> result));
+        }
         return numbered == command
                 ? response
                 : response.thenApply(result -> RequestNumbering.checked(result, name, node.refusals));

@@ -20,6 +20,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RefusedRequest;
 import java.time.Duration;
@@ -112,7 +113,11 @@ final class ReplicatedRawQueues implements RawQueues {
 
     private CompletableFuture<Void> checked(String queue, Change change, CompletableFuture<Result> update) {
         return update.thenAccept(
-                result -> SettingsChange.check(node, queue, change.deadLetterQueue(), existing(queue, result)));
+                        result -> SettingsChange.check(node, queue, change.deadLetterQueue(), existing(queue, result)))
+                .thenComposeAsync(
+                        applied -> node.warnings.onConfigured(
+                                queue, QueueSetting.among(change.settings().keySet(), change.deadLetterQueue())),
+                        node.threads);
     }
 
     private CompletableFuture<Result> configure(String queue, Change change, Precondition precondition) {

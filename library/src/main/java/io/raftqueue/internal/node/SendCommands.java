@@ -15,6 +15,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.SendingCommand.SendMode;
 import io.raftqueue.internal.heap.LargeBatches;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TimeLimits;
@@ -37,6 +38,9 @@ final class SendCommands<T> {
     private final ReplicatedNode node;
     private final String queue;
     private final Payloads<T> payloads;
+
+    /** The options of a send that began before the settings of the queue were known. */
+    private volatile @Nullable SendOptions unchecked;
 
     SendCommands(ReplicatedNode node, String queue, Payloads<T> payloads) {
         this.node = node;
@@ -102,6 +106,9 @@ final class SendCommands<T> {
         if (options.keepExisting() && options.name() == null) {
             throw new IllegalArgumentException("keepExisting needs a name: it keeps the waiting message of that name");
         }
+        if (Effects.dependOnSettings(options) && !node.warnings.onSending(queue, options)) {
+            unchecked = options;
+        }
         MessageBody body = payloads.encode(payload, options, number);
         boolean ttlFromQueue = false;
         if (body.headers().containsKey(ReservedHeaders.TTL_FROM_QUEUE)) {
@@ -130,6 +137,14 @@ final class SendCommands<T> {
                         withAck && options.at() != null,
                         ttlFromQueue,
                         options.tenant() != null));
+    }
+
+    /** Checks the options of a client's first send, whose response has brought the settings. */
+    void onResponse() {
+        SendOptions options = unchecked;
+        if (options != null && node.warnings.onSending(queue, options)) {
+            unchecked = null;
+        }
     }
 
     private Duration until(Instant at) {

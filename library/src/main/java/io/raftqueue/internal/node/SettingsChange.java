@@ -10,10 +10,12 @@ import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,8 @@ final class SettingsChange {
 
     /** See {@link ConfigureOptions#deadLetterQueue}. Known once the user's function has run. */
     private volatile @Nullable String deadLetterQueue;
+
+    private volatile Predicate<QueueSetting> changedSettings = setting -> false;
 
     SettingsChange(ReplicatedNode node, String queue, UnaryOperator<Settings> change, long timeoutNanos) {
         this.node = node;
@@ -51,7 +55,8 @@ final class SettingsChange {
         return node.backend
                 .readBarrier(queue, deadline)
                 .thenComposeAsync(upToDate -> propose(extend), this::runOnNewThread)
-                .thenAccept(result -> check(node, queue, deadLetterQueue, result));
+                .thenAccept(result -> check(node, queue, deadLetterQueue, result))
+                .thenComposeAsync(applied -> node.warnings.onConfigured(queue, changedSettings), this::runOnNewThread);
     }
 
     /**
@@ -118,6 +123,7 @@ final class SettingsChange {
         Settings updated = change.apply(current);
         Map<Setting, Long> changed = SettingValues.changed(current, updated);
         deadLetterQueue = SettingValues.changedDeadLetterQueue(current, updated);
+        changedSettings = QueueSetting.among(changed.keySet(), deadLetterQueue);
         if (updated.expiresBeforeDelivery(false, -1, -1)
                 && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
             throw expiresBeforeDelivery(queue);

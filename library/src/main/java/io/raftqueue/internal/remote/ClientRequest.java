@@ -119,6 +119,15 @@ public sealed interface ClientRequest {
         }
     }
 
+    /** Like {@link GetAllStats}, for the topics of a queue and the queues whose dead letters it gets. Needs format level 10. */
+    record GetSources(String queue) implements ClientRequest {
+
+        @Override
+        public void write(WireWriter out) {
+            out.putByte(17).putString(queue);
+        }
+    }
+
     /** Like {@link GetRedrives}, for the subscriptions of a queue. Needs format level 9. */
     record GetSubscribers(String queue) implements ClientRequest {
 
@@ -423,6 +432,7 @@ public sealed interface ClientRequest {
             case 14 -> new GetTenants(queue(in), (int) in.getVarint(0, TenantStats.MAX_LISTED, "limit"));
             case 15 -> new GetSubscribers(queue(in));
             case 16 -> GetOutcomes.read(in);
+            case 17 -> new GetSources(queue(in));
             default -> throw in.malformed("its kind is not known to this release");
         };
     }

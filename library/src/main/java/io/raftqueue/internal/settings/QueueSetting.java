@@ -12,8 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -267,6 +269,9 @@ public record QueueSetting(
     /** Returns a copy with this setting changed. Empty text unsets an optional setting. */
     private Settings apply(Settings settings, String text) {
         String value = optional() && text.isEmpty() ? defaultText() : text;
+        if (kind == Kind.COUNT || kind == Kind.BYTES) {
+            value = value.replaceFirst("\\.00?$", ""); // tools write 4 as 4.0, but 4.000 may mean four thousand
+        }
         if (!kind.accepts(value)) {
             throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it must be " + kind.syntax);
         }
@@ -275,6 +280,13 @@ public record QueueSetting(
 
     private static String quoted(String text) {
         return "\"" + (text.length() > MAX_QUOTE_LENGTH ? text.substring(0, MAX_QUOTE_LENGTH) + "…" : text) + "\"";
+    }
+
+    /** Selects the settings of a command that changes these numbers and, unless it is null, the dead-letter queue. */
+    public static Predicate<QueueSetting> among(Set<Setting> numbers, @Nullable String deadLetterQueue) {
+        return setting -> setting.equals(DEAD_LETTER_QUEUE)
+                ? deadLetterQueue != null
+                : setting.stored.stream().anyMatch(numbers::contains);
     }
 
     /** The setting with this name; if there is none, throws an IllegalArgumentException that lists all names. */

@@ -11,6 +11,8 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -21,15 +23,19 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.command.TopicStats;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.tls.NodeTls;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -167,9 +173,37 @@ public interface InternalNode extends RaftNode {
         return topic(queue).isTopic();
     }
 
+    /** Returns the names of the subscribers of a queue. A client knows none. */
+    default List<String> subscriberNames(String queue) {
+        return topic(queue).queues();
+    }
+
     /** Like {@link #topic}, with the state of each subscriber. */
     default List<SubscriberReport> subscribers(String queue) {
         return SubscriberReport.of(queue, this::replicatedStats, this::refusesSends);
+    }
+
+    // Warnings about what is accepted, but lacks its usual effect: see Effects.
+
+    /** Returns the warnings for settings that have just changed, with those of a new dead-letter queue. Never fails. */
+    CompletableFuture<List<String>> settingWarnings(String queue, Predicate<QueueSetting> changed);
+
+    /** Passes the logged warnings about calls to the listener too, for a tool without a log. Those about consumers are only logged. */
+    void onCallWarning(Consumer<String> listener);
+
+    /** Returns the warnings for subscriptions that have just been added, given the topic's earlier ones. It may block. */
+    default List<String> subscriptionWarnings(String topic, List<SubscriptionStatus> before, List<Subscription> added) {
+        List<String> warnings = new ArrayList<>();
+        for (Subscription subscription : added) {
+            before.stream()
+                    .map(SubscriptionStatus::subscription)
+                    .filter(earlier -> earlier.queue().equals(subscription.queue()))
+                    .flatMap(earlier -> Stream.ofNullable(Effects.ofReplacing(earlier, subscription)))
+                    .forEach(warnings::add);
+            warnings.addAll(settingWarnings(subscription.queue(), any -> true).join());
+        }
+        warnings.addAll(settingWarnings(topic, any -> true).join());
+        return warnings;
     }
 
     // Views of a handle, for one request or command.

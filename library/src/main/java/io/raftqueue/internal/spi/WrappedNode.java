@@ -107,6 +107,18 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public CompletableFuture<List<String>> settingWarnings(String queue, Predicate<QueueSetting> changed) {
+        return inner == null ? CompletableFuture.completedFuture(List.of()) : inner.settingWarnings(queue, changed);
+    }
+
+    @Override
+    public void onCallWarning(Consumer<String> listener) {
+        if (inner != null) {
+            inner.onCallWarning(listener);
+        }
+    }
+
+    @Override
     public int queueCount() {
         return queues().size();
     }

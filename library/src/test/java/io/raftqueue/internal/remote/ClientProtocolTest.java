@@ -64,6 +64,7 @@ class ClientProtocolTest {
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetRedrives("q")), "02 00 0d 0171"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetTenants("q", 5)), "02 00 0e 0171 05"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetSubscribers("q")), "02 00 0f 0171"),
+                Arguments.of(new Envelope(2, null, new ClientRequest.GetSources("q")), "02 00 11 0171"),
                 Arguments.of(
                         new Envelope(
                                 2,

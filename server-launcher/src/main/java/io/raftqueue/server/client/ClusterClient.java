@@ -3,11 +3,13 @@ package io.raftqueue.server.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
+import io.raftqueue.internal.http.WarningHeader;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -20,8 +22,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -45,6 +50,7 @@ public final class ClusterClient {
     private final ClientCredentials login;
     private final NodeClient node;
     private final Duration retryTimeout;
+    private final Consumer<String> warnings;
 
     /** Shared with the copies from {@link #retryingFor}; otherwise each of them would wait for the same hung server. */
     private final AtomicInteger current;
@@ -55,7 +61,13 @@ public final class ClusterClient {
      * @throws CommandFailure if the CA cannot be used
      */
     public ClusterClient(List<ServerAddress> servers, ClientCredentials login) {
-        this(List.copyOf(servers), login, new NodeClient(RESPONSE_TIMEOUT, login), Duration.ZERO, new AtomicInteger());
+        this(
+                List.copyOf(servers),
+                login,
+                new NodeClient(RESPONSE_TIMEOUT, login),
+                Duration.ZERO,
+                new AtomicInteger(),
+                warning -> {});
     }
 
     private ClusterClient(
@@ -63,7 +75,9 @@ public final class ClusterClient {
             ClientCredentials login,
             NodeClient node,
             Duration retryTimeout,
-            AtomicInteger current) {
+            AtomicInteger current,
+            Consumer<String> warnings) {
+        this.warnings = warnings;
         this.login = login;
         this.servers = servers;
         this.node = node;
@@ -77,7 +91,12 @@ public final class ClusterClient {
      * @param retryTimeout how long to retry; with zero, each server is tried once
      */
     public ClusterClient retryingFor(Duration retryTimeout) {
-        return new ClusterClient(servers, login, node, retryTimeout, current);
+        return new ClusterClient(servers, login, node, retryTimeout, current, warnings);
+    }
+
+    /** Returns a copy of this client that passes on the warnings of servers, and those of its Java clients. */
+    ClusterClient warningTo(Consumer<String> listener) {
+        return new ClusterClient(servers, login, node, retryTimeout, current, listener);
     }
 
     /** Returns a Java client for the same cluster, which starts with the server that responded last. */
@@ -89,7 +108,9 @@ public final class ClusterClient {
                 .timeout(timeout)
                 .maxMessageBytes(SizeLimit.MAX_PAYLOAD_BYTES);
         login.applyTo(builder);
-        return builder.open();
+        RaftQueueClient client = builder.open();
+        Objects.requireNonNull(InternalNode.behind(client)).onCallWarning(warnings);
+        return client;
     }
 
     /** Skips servers that do not respond promptly. For a request that may itself take long. */
@@ -291,6 +312,7 @@ public final class ClusterClient {
                     ClientResponse response =
                             node.send(server, method, path, headers, body, briefAttempt ? FAILOVER_TIMEOUT : timeout);
                     responseStarted = true;
+                    Optional.ofNullable(response.header(WarningHeader.NAME)).ifPresent(warnings);
                     if (response.status() < 300) {
                         return success.read(response.withoutDeadline(READ_TIMEOUT_MILLIS));
                     } else if (ErrorResponses.isRedirect(response.status())) {

@@ -6,6 +6,8 @@ import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -61,6 +63,8 @@ public final class ServerOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
     /** Supplies the environment. Implemented by the root command, so that tests can substitute their own. */
     public interface Program {
         Map<String, String> environment();
@@ -74,6 +78,13 @@ public final class ServerOptions {
     /** Whether JSON was asked for, and is not just the default of a pipe. */
     public boolean asksForJson() {
         return Boolean.TRUE.equals(json);
+    }
+
+    /** Prints a warning to stderr, once for each command. */
+    public void warn(String warning) {
+        if (warned.add(warning)) {
+            output().note("warning: " + Output.escapeControls(warning));
+        }
     }
 
     /** Returns the output for the command's results. */
@@ -111,7 +122,9 @@ public final class ServerOptions {
         String token = all.token();
         ClientCredentials read = login.read(token == null ? Map.of() : Map.of(ClientCredentials.TOKEN, token), null);
         return new ClusterClient(
-                servers.all(), new ClientCredentials(read.ca(), read.token(), read.tokenFile(), servers.https()));
+                        servers.all(),
+                        new ClientCredentials(read.ca(), read.token(), read.tokenFile(), servers.https()))
+                .warningTo(this::warn);
     }
 
     /**

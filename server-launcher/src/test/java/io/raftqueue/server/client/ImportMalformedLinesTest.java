@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,5 +20,28 @@ class ImportMalformedLinesTest extends ProxiedNodeFixture {
 
         assertThat(imported.err()).startsWith("line 2 was not imported").hasLineCount(1);
         assertThat(stored()).containsExactly("1", "3");
+    }
+
+    @Test
+    void misspelledFieldIsReportedOnce() {
+        String line = "{\"queue\":\"" + name
+                + "\",\"state\":\"ready\",\"id\":\"%d\",\"payload\":1,\"Tenant\":\"a\",\"note\":null}";
+
+        CommandRun imported = runWithStdin(List.of(line.formatted(1), line.formatted(2)), "import");
+
+        assertThat(imported.err()).contains("\"Tenant\" is ignored, in line 1").hasLineCount(1);
+        assertThat(imported.code()).isZero();
+        assertThat(stored()).containsExactly("1", "1");
+    }
+
+    @Test
+    void wholeNumberInSettingsMayHaveAFractionOfZero() {
+        String line = "{\"queue\":\"" + name + "\",\"queueSettings\":{\"maxDeliveries\":%s}}";
+
+        CommandRun imported =
+                runWithStdin(List.of(line.formatted("4.0"), line.formatted("5.5")), "import", "--settings");
+
+        assertThat(imported.err()).startsWith("line 2 was not imported").hasLineCount(1);
+        assertThat(queue.settings()).containsEntry("maxDeliveries", "4");
     }
 }

@@ -182,4 +182,28 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         }
         assertThat(stored(billing)).isEqualTo(numbers(40));
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void commandsSayWhatTheyDoNotAchieve(boolean plainRoutes) {
+        usePlainRoutes(plainRoutes);
+        succeed("subscribe", name, billing, "--filter=type=paid");
+
+        assertThat(succeed("subscribe", name, billing, "--drop-when-full").err())
+                .contains("had the filter type=paid");
+        for (CommandRun run : List.of(
+                succeed("set", name, "paused=true"),
+                run("purge", name),
+                run("purge", name, "--yes"),
+                run("purge", name, "--tenant=a"),
+                run("requeue", name),
+                run("remove", name, "1", "--yes"),
+                run("release", name, "1"))) {
+            assertThat(run.err())
+                    .containsOnlyOnce("warning: " + name + " is a topic")
+                    .contains(billing);
+        }
+        assertThat(succeed("set", billing, "delay=1h").err()).isEmpty();
+        assertThat(succeed("send", billing, "a", "--group=g").err()).contains("in a group is ready at once");
+    }
 }

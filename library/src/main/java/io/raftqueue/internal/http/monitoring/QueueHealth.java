@@ -110,7 +110,10 @@ final class QueueHealth {
                     "Check why they failed, then requeue or delete them. " + seeErrors(dead)));
         }
         var paused = AffectedQueues.of(
-                queues.stream().filter(queue -> queue.settings().paused()).toList(), QueueStats::depth);
+                queues.stream()
+                        .filter(queue -> queue.settings().paused() && !topics.isTopic(queue))
+                        .toList(),
+                QueueStats::depth);
         if (paused.any()) {
             found.add(paused.issue(
                     "paused",

@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.monitoring;
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.settings.Effects;
+import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.spi.InternalNode;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,8 +22,8 @@ final class TopicHealth {
     private final Map<String, List<SubscriberReport>> byTopic = new LinkedHashMap<>();
     private final Set<String> fullSubscribers = new HashSet<>();
 
-    /** The topics for whose messages a consumer waits on this node. */
-    private final List<String> consumed = new ArrayList<>();
+    /** Of the topics that are paused, or for whose messages a consumer waits on this node. */
+    private final List<HealthIssue> withoutEffect = new ArrayList<>();
 
     private TopicHealth() {}
 
@@ -32,9 +33,7 @@ final class TopicHealth {
             List<SubscriberReport> subscribers = node.subscribers(queue.name());
             if (!subscribers.isEmpty()) {
                 topics.byTopic.put(queue.name(), subscribers);
-                if (node.hasWaitingConsumers(queue.name())) {
-                    topics.consumed.add(queue.name());
-                }
+                topics.checkEffects(node, queue);
                 subscribers.stream()
                         .filter(SubscriberReport::full)
                         .forEach(full -> topics.fullSubscribers.add(full.stats().queue()));
@@ -57,7 +56,7 @@ final class TopicHealth {
         return isTopic(queue) || fullSubscribers.contains(queue.name());
     }
 
-    /** Returns an issue for each of the first subscribers that block, then for those that drop, and for consumed topics. */
+    /** Returns an issue for each of the first subscribers that block, then for those that drop, and for consumed or paused topics. */
     List<HealthIssue> issues() {
         var found = new ArrayList<HealthIssue>();
         byTopic.forEach((topic, subscribers) -> subscribers.stream()
@@ -73,21 +72,27 @@ final class TopicHealth {
                     "Further subscribers block or drop: " + more,
                     "The list of queues marks their topics."));
         }
-        consumed.stream().limit(MAX_ISSUES).map(this::consumerIssue).forEach(found::add);
+        withoutEffect.stream().limit(MAX_ISSUES).forEach(found::add);
         return found;
     }
 
-    private HealthIssue consumerIssue(String topic) {
-        List<String> subscribers = byTopic.getOrDefault(topic, List.of()).stream()
-                .map(each -> each.stats().queue())
-                .toList();
-        return new HealthIssue(
-                "topic-consumed",
-                false,
-                "A consumer waits on topic " + topic,
-                "Queue " + Effects.ofReceiving(topic, subscribers) + ".",
-                List.of(topic),
-                0);
+    private void checkEffects(InternalNode node, QueueStats queue) {
+        String topic = queue.name();
+        List<String> subscribers = node.subscriberNames(topic);
+        if (node.hasWaitingConsumers(topic)) {
+            add("topic-consumed", topic, "A consumer waits on topic " + topic, Effects.ofReceiving(topic, subscribers));
+        }
+        if (queue.settings().paused()) {
+            add(
+                    "paused",
+                    topic,
+                    topic + " is paused only for the messages that it still holds",
+                    Effects.ofTopicSettings(topic, "paused", subscribers));
+        }
+    }
+
+    private void add(String kind, String topic, String description, String warning) {
+        withoutEffect.add(new HealthIssue(kind, false, description, "Queue " + warning + ".", List.of(topic), 0));
     }
 
     private static HealthIssue issue(String topic, SubscriberReport subscriber) {
@@ -100,7 +105,10 @@ final class TopicHealth {
             remedy = "Consume or purge its messages, unsubscribe it, or give all nodes more heap.";
         } else if (subscriber.blocks()) {
             description += "blocks sends to topic " + topic;
-            remedy += " With dropWhenFull, it would miss messages instead.";
+            remedy += " With dropWhenFull, it would miss messages instead: "
+                    + Effects.dropWhenFullCommand(
+                            topic,
+                            QueueDefinition.subscription(subscriber.stats().subscriber()));
         } else {
             description += "misses messages of topic " + topic;
         }

@@ -29,6 +29,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.InternalNode;
@@ -154,6 +155,9 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
         Unsupported.rejectIdempotencyKey(call);
         Unsupported.rejectBody(call);
         String name = name(call);
+        if (node.isTopic(name)) {
+            call.warn(Effects.ofReceiving(name, node.subscriberNames(name)));
+        }
         // The queue is polled twice, with the wait in between.
         call.setTimeout(timeout.multipliedBy(2).plus(wait));
         var receiver = new Receiver<>(call, node, name, max, timeout, wait, fetcher, returner);
@@ -338,7 +342,12 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
             }
             done = raw.readBarrier().thenCompose(upToDate -> define(raw, handle.name(), update));
         }
-        return done.thenApply(unused -> Response.empty(exists ? 204 : 201));
+        return done.thenCompose(applied ->
+                        node.settingWarnings(name, setting -> update.settings().containsKey(setting.name())))
+                .thenApply(warnings -> {
+                    warnings.forEach(call::warn);
+                    return Response.empty(exists ? 204 : 201);
+                });
     }
 
     /** Applies settings together with the FIFO flag and labels, in one step. */

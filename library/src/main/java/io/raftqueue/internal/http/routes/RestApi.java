@@ -11,7 +11,7 @@ import io.raftqueue.internal.spi.InternalNode;
 public record RestApi(InternalNode node) implements Protocol {
     @Override
     public void install(Context server) {
-        var routes = new RestRoutes(server.routes());
+        var routes = new RestRoutes(server.routes(), node);
         new CommentRoutes(node, server.accessControl(), server.baseUrl()).addTo(routes);
         var reports = new QueueReports(node);
         new AdminRoutes(node, server.inFlight(), server.accessControl(), reports).addTo(routes);

@@ -5,10 +5,18 @@ import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.Route;
 import io.raftqueue.internal.http.server.Routes;
+import io.raftqueue.internal.settings.Effects;
+import io.raftqueue.internal.spi.InternalNode;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Registers the routes of the REST API. They all report errors as {@code application/problem+json}. */
-record RestRoutes(Routes routes) {
+record RestRoutes(Routes routes, InternalNode node) {
+    /** The routes that find, remove, release or requeue stored messages. */
+    private static final Pattern MANAGING =
+            Pattern.compile("GET /queues/\\{}/messages(:find|/\\{})" + "|DELETE /queues/\\{}/(messages|tenants).*"
+                    + "|POST /queues/\\{}/(dead.*|redrives|messages:requeue|messages/\\{}/release)");
+
     /** Returns the default body limit. */
     int bodyLimit() {
         return routes.bodyLimit();
@@ -35,7 +43,15 @@ record RestRoutes(Routes routes) {
             NumberedRequest.rejectIfNumbered(call);
             return handler.handle(call);
         };
-        routes.add(method, path, new Route(unnumbered, permission, ProblemJson.FORMAT, bodyLimit, Set.of(traits)));
+        routes.add(
+                method,
+                path,
+                new Route(
+                        withWarning(method, path, unnumbered),
+                        permission,
+                        ProblemJson.FORMAT,
+                        bodyLimit,
+                        Set.of(traits)));
     }
 
     /** Adds a route whose handler deduplicates a {@link NumberedRequest}. All other routes reject numbered requests. */
@@ -44,6 +60,22 @@ record RestRoutes(Routes routes) {
     }
 
     void numbered(String method, String path, Permission permission, int bodyLimit, Call.Handler handler) {
-        routes.add(method, path, new Route(handler, permission, ProblemJson.FORMAT, bodyLimit, Set.of()));
+        routes.add(
+                method,
+                path,
+                new Route(withWarning(method, path, handler), permission, ProblemJson.FORMAT, bodyLimit, Set.of()));
+    }
+
+    private Call.Handler withWarning(String method, String path, Call.Handler handler) {
+        if (!MANAGING.matcher(method + " " + path).matches()) {
+            return handler;
+        }
+        return call -> {
+            String queue = call.uri().path().get(1);
+            if (node.isTopic(queue)) {
+                call.warn(Effects.ofManaging(queue, node.subscriberNames(queue)));
+            }
+            return handler.handle(call);
+        };
     }
 }

@@ -17,6 +17,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -238,6 +239,7 @@ public final class SendJson {
         return sends -> {
             for (Outgoing item : outgoing) {
                 String queue = Uri.queueName(String.valueOf(item.queue()));
+                warn(call, node, queue, item.options());
                 sends.send(
                         node.queue(queue, PayloadCodec.raw()),
                         withPermittedOrigin(item.message(), queue, call.principal()),
@@ -247,6 +249,13 @@ public final class SendJson {
                                 item.message().headers()));
             }
         };
+    }
+
+    /** Tells the sender if the queue's settings and these options defeat each other. */
+    static void warn(Call call, InternalNode node, String queue, SendOptions options) {
+        if (Effects.dependOnSettings(options)) {
+            call.warn(Effects.ofSend(node.replicatedStats(queue), options));
+        }
     }
 
     /** Applies {@link Origin#permitted} to a message that was parsed here. */

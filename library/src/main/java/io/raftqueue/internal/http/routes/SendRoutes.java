@@ -68,6 +68,7 @@ record SendRoutes(InternalNode node, QueueRoutes queues) {
         String contentType = QueueRoutes.contentType(call);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
         RaftQueue<EncodedMessage> queue = node.withInlineCallbacks(queues.queue(call, timeout));
+        SendJson.warn(call, node, queue.name(), options);
         boolean named = options.name() != null;
         boolean withStatus = named || (options.key() != null && reportsDuplicates(queue));
         RequestTrace trace = SendJson.trace(call, node, 1, options.key() != null);
@@ -132,8 +133,10 @@ record SendRoutes(InternalNode node, QueueRoutes queues) {
         ReadAsHeader readAs = batch.readAs();
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
         RequestTrace trace = SendJson.trace(call, node, batch.size(), !batch.hasOnlyPayloads());
-        Function<EncodedMessage, SendOptions> options =
-                message -> trace.addTo(batch.options(), message.contentType(), message.headers());
+        Function<EncodedMessage, SendOptions> options = message -> {
+            SendJson.warn(call, node, name, batch.options());
+            return trace.addTo(batch.options(), message.contentType(), message.headers());
+        };
         if (!listResults && (batch.hasOnlyPayloads() || !reportsDuplicates(queue))) {
             return queue.sendAllAsync(batch, options)
                     .thenApply(ids -> readAs.addTo(Response.json(201, QueueRoutes.ids(ids))));

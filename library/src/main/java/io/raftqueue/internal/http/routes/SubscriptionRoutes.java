@@ -74,9 +74,12 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
         }
         String action = call.summary() + " " + subscription;
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
-            boolean exists = node.topic(topic.name()).subscribers().stream()
-                    .anyMatch(each -> each.queue().equals(subscriber));
+            List<SubscriptionStatus> before = topic.subscriptions();
+            boolean exists =
+                    before.stream().anyMatch(each -> each.subscription().queue().equals(subscriber));
             topic.addSubscription(subscription);
+            node.subscriptionWarnings(topic.name(), before, List.of(subscription))
+                    .forEach(call::warn);
             accessControl.auditAction(call, action);
             return Response.empty(exists ? 204 : 201);
         });
@@ -109,7 +112,9 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
         }
         all.forEach(subscription -> authorize(call, Operation.CONVERT, subscription.queue()));
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
+            List<SubscriptionStatus> before = topic.subscriptions();
             topic.convertToTopic(all);
+            node.subscriptionWarnings(topic.name(), before, all).forEach(call::warn);
             return Response.empty(204);
         });
     }

@@ -6,6 +6,7 @@ import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.WarningHeader;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.AuthContext;
 import io.raftqueue.internal.http.auth.Permission;
@@ -83,6 +84,7 @@ public final class Call implements AuthContext {
     private @Nullable Runnable shutdownAction;
     private boolean watchImmediately;
     private boolean responded;
+    private volatile String warnings = "";
     /** Whether the rest of the response is still being produced while it is sent. */
     private boolean streaming;
     /** Runs if the response cannot be written completely; non-null only while the response is being sent. */
@@ -315,6 +317,14 @@ public final class Call implements AuthContext {
         reading.start();
     }
 
+    /** Adds a warning, unless it is null, to whatever response this call gets. The steps of a handler call it one at a time. */
+    @SuppressWarnings("NonAtomicVolatileUpdate")
+    public void warn(@Nullable String warning) {
+        if (warning != null && !warnings.contains(warning)) {
+            warnings = WarningHeader.append(warnings, warning);
+        }
+    }
+
     private void invokeHandler(Handler handler) {
         CompletableFuture<Response> future;
         try {
@@ -401,7 +411,8 @@ public final class Call implements AuthContext {
             return;
         }
         responded = true;
-        Response response = withinMemory(formatted(result));
+        Response response =
+                withinMemory(formatted(warnings.isEmpty() ? result : result.with(WarningHeader.NAME, warnings)));
         undelivered = response.undelivered();
         streaming = response.rest() != null;
         droppableFrom = responseMemory.isLarge() && !streaming ? System.nanoTime() + SLOW_READER_TIMEOUT_NANOS : NONE;

@@ -395,15 +395,30 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     @Override
     public @Nullable ReplicatedQueueStats queueStats(String queue) {
-        return cachedStats(queue, MAX_STATS_AGE_NANOS);
+        return statsWithin(queue, MAX_STATS_AGE_NANOS);
     }
 
     @Override
     public @Nullable ReplicatedQueueStats recentQueueStats(String queue) {
-        return cachedStats(queue, MAX_RECENT_STATS_AGE_NANOS);
+        return statsWithin(queue, MAX_RECENT_STATS_AGE_NANOS);
     }
 
-    private @Nullable ReplicatedQueueStats cachedStats(String queue, long maxAgeNanos) {
+    @Override
+    public @Nullable ReplicatedQueueStats cachedQueueStats(String queue) {
+        return queues.stats(queue);
+    }
+
+    @Override
+    public CompletableFuture<List<ReplicatedQueueStats>> sources(String queue, long deadlineNanos) {
+        return !supports(Feature.SOURCES)
+                ? CompletableFuture.completedFuture(List.of())
+                : sendReadOnly(new ClientRequest.GetSources(queue), deadlineNanos - clock.nanoTime())
+                        .thenApply(reply -> reply.response().queues().values().stream()
+                                .filter(Objects::nonNull)
+                                .toList());
+    }
+
+    private @Nullable ReplicatedQueueStats statsWithin(String queue, long maxAgeNanos) {
         if (queues.isOlder(queue, clock.nanoTime() - maxAgeNanos)) {
             refresh(queue);
         }

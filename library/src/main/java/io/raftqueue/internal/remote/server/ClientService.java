@@ -33,6 +33,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the requests of remote clients on a node. Thread-safe and non-blocking. */
@@ -174,8 +175,11 @@ public final class ClientService implements ClientEndpoint {
             CommandChecks.checkStatsAccess(permissions, get.queue());
             return backend.subscribers(get.queue(), deadline(backend))
                     .thenApply(found -> responses.only(new Result.Subscribers(found)));
+        } else if (request instanceof ClientRequest.GetSources get) {
+            CommandChecks.checkStatsAccess(permissions, get.queue());
+            return getAllStats(permissions, other -> other.feeds(get.queue()));
         }
-        return getAllStats(permissions);
+        return getAllStats(permissions, any -> true);
     }
 
     @Override
@@ -212,13 +216,15 @@ public final class ClientService implements ClientEndpoint {
         return responses.statsAndStatus(queues, refused, receives);
     }
 
-    private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
+    private CompletableFuture<ProtocolResponse> getAllStats(
+            ClientPermissions permissions, Predicate<ReplicatedQueueStats> selected) {
         // A missing role shortens the list, but never rejects the request.
         // With many queues it is long, and must not delay the completion of other calls.
         return backend.readBarrier(deadline(backend))
                 .thenApplyAsync(
                         upToDate -> withStats(
                                 backend.allQueueStats().stream()
+                                        .filter(selected)
                                         .map(ReplicatedQueueStats::name)
                                         .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
                                         .toList(),

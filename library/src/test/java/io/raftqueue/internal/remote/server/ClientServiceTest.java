@@ -166,6 +166,7 @@ class ClientServiceTest {
                 Arguments.of(new ClientRequest.GetRedrives("q"), browse),
                 Arguments.of(new ClientRequest.GetTenants("q", 9), browse),
                 Arguments.of(new ClientRequest.GetSubscribers("q"), either),
+                Arguments.of(new ClientRequest.GetSources("q"), either),
                 Arguments.of(new GetStats(List.of("q")), either));
     }
 

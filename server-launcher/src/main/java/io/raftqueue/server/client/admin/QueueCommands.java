@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.http.json.SettingsJson;
+import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.text.TenantName;
 import io.raftqueue.server.client.ClusterClient;
@@ -307,9 +308,18 @@ public final class QueueCommands {
             return purged == 0 ? CommandFailure.NOT_FOUND : 0;
         }
 
+        /** Warns before the question, and also if there is nothing to purge. */
+        private void warnIfTopic(QueueClient client) throws InterruptedException {
+            List<String> subscribers = client.subscribers(queue);
+            if (!subscribers.isEmpty()) {
+                server.warn(Effects.ofManaging(queue, subscribers));
+            }
+        }
+
         private long purgeQueue() throws InterruptedException {
             long purged = 0;
             try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT, "admin")) {
+                warnIfTopic(client);
                 QueueClient.Counts counts = client.counts(queue);
                 long count = dead ? counts.dead() : counts.ready() + counts.delayed() + counts.leased();
                 if (count > 0 || question.isAnswered()) { // messages that arrive after the count need a yes too
@@ -333,6 +343,7 @@ public final class QueueCommands {
             }
             ClusterClient cluster = server.connect();
             try (QueueClient client = QueueClient.open(cluster, QueueClient.RETRY_TIMEOUT, "admin")) {
+                warnIfTopic(client);
                 JsonNode largest = TenantsCommand.largest(cluster, queue, TenantStats.MAX_LISTED);
                 String messages = largest.size() == TenantStats.MAX_LISTED ? "all messages" : null;
                 for (JsonNode each : largest) {

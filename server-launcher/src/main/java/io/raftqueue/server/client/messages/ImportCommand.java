@@ -106,6 +106,8 @@ public final class ImportCommand implements Callable<Integer> {
     /** Atomic because the signal handler reads it. */
     private final AtomicLong stored = new AtomicLong();
 
+    private final Set<String> ignoredFields = new HashSet<>();
+
     private long bufferedBytes;
     private long known;
     private long dead;
@@ -183,7 +185,8 @@ public final class ImportCommand implements Callable<Integer> {
                     return;
                 }
                 try {
-                    ImportedLine parsed = raw ? ImportedLine.plain(json) : ImportedLine.parse(json);
+                    ImportedLine parsed =
+                            raw ? ImportedLine.plain(json) : ImportedLine.parse(json, field -> onIgnored(line, field));
                     if (parsed.kind() == Kind.SETTINGS) {
                         configure(parsed, line, settings);
                     } else {
@@ -495,6 +498,13 @@ public final class ImportCommand implements Callable<Integer> {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JVM supports SHA-256", e);
+        }
+    }
+
+    private void onIgnored(long line, String field) {
+        if (ignoredFields.size() < MAX_REPORTED_LINES && ignoredFields.add(field)) {
+            warn("warning: the field " + Json.quote(field) + " is ignored, in line " + line
+                    + " and any later ones: check its spelling and case against the output of \"queue export\"");
         }
     }
 

@@ -21,6 +21,8 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,10 +78,32 @@ record ImportedLine(
             .flatMap(names -> names)
             .toList();
 
+    /** The other fields that exports and listings have. */
+    private static final Set<String> DESCRIBING_FIELDS = Set.of(
+            "queue",
+            "state",
+            "id",
+            "sentAt",
+            "delay",
+            "delayedUntil",
+            "ttl",
+            "ttlFrom",
+            "deliveryCount",
+            "reason",
+            "error",
+            "receipt",
+            "member",
+            "leasedUntil",
+            "holder",
+            "blockedBy",
+            "diedAt",
+            "deadLetterQueue");
+
     /**
+     * @param ignored receives the name of each field of a message that has a value, but no meaning
      * @throws IOException if the line is not valid JSON
      */
-    static ImportedLine parse(byte[] line) throws IOException {
+    static ImportedLine parse(byte[] line, Consumer<String> ignored) throws IOException {
         Map<String, byte[]> fields = fields(line);
         String queue = text(fields.get("queue"));
         String state = text(fields.get("state"));
@@ -97,6 +121,13 @@ record ImportedLine(
         if (!payload || !fields.containsKey("id") || !(exported || isListed(fields))) {
             return plain(line);
         }
+        fields.forEach((name, value) -> {
+            boolean known = COPIED_FIELDS.contains(name) || DESCRIBING_FIELDS.contains(name);
+            boolean onlyInExports = name.equals("delay") || name.equals("ttl");
+            if ((!known || (onlyInExports && !exported)) && !SendJson.isNull(value)) {
+                ignored.accept(name);
+            }
+        });
         if (!exported) {
             fields.remove("key"); // the queue that it was received from would drop the message as a duplicate
         }

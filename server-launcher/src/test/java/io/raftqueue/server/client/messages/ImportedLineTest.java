@@ -81,7 +81,7 @@ class ImportedLineTest {
 
     private static Outgoing parse(String state, String fields) throws IOException {
         String line = "{\"queue\":\"q\",\"state\":\"%s\",\"id\":\"1\",\"payload\":1,%s}".formatted(state, fields);
-        return ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing();
+        return parse(line.getBytes(UTF_8)).toOutgoing();
     }
 
     /** Its queue had no salt. With that of the new cluster, it would get the SQS ID of another message. */
@@ -90,7 +90,7 @@ class ImportedLineTest {
         String line = """
                 {"queue":"q","state":"dead","id":"1","payload":1,"error":"new","headers":{":origin":"a 7 1 a",":error":"old"}}""";
 
-        Outgoing message = ImportedLine.parse(line.getBytes(UTF_8)).toOutgoing().withKey("k");
+        Outgoing message = parse(line.getBytes(UTF_8)).toOutgoing().withKey("k");
 
         assertThat(message.message().headers())
                 .containsEntry("aws.sqs.idSalt", "0")
@@ -105,12 +105,11 @@ class ImportedLineTest {
     void aNullFieldIsAMissingOne(String field) throws IOException {
         String line = "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"payload\":null%s}";
 
-        ImportedLine withNull =
-                ImportedLine.parse(line.formatted(",\"" + field + "\": null").getBytes(UTF_8));
+        ImportedLine withNull = parse(line.formatted(",\"" + field + "\": null").getBytes(UTF_8));
 
         assertThat(withNull)
                 .usingRecursiveComparison()
-                .isEqualTo(ImportedLine.parse(line.formatted("").getBytes(UTF_8)));
+                .isEqualTo(parse(line.formatted("").getBytes(UTF_8)));
         assertThat(withNull.toOutgoing().message().payload()).asString().isEqualTo("null");
     }
 
@@ -126,7 +125,7 @@ class ImportedLineTest {
     void settingsMayHaveTheNullFieldsOfMessages() throws IOException {
         String line = "{\"queue\":\"q\",\"queueSettings\":{},\"id\":null,\"payload\":null}";
 
-        assertThat(ImportedLine.parse(line.getBytes(UTF_8)).kind()).isEqualTo(ImportedLine.Kind.SETTINGS);
+        assertThat(parse(line.getBytes(UTF_8)).kind()).isEqualTo(ImportedLine.Kind.SETTINGS);
     }
 
     /** pandas writes a column of whole numbers this way if some lines lack it. */
@@ -134,5 +133,11 @@ class ImportedLineTest {
     void aPriorityMayHaveADecimalPoint() throws IOException {
         assertThat(parse("ready", "\"priority\":3.0").options().priority()).isEqualTo(3);
         assertThatThrownBy(() -> parse("ready", "\"priority\":3.5")).hasMessageContaining("a whole number");
+    }
+
+    private static ImportedLine parse(byte[] line) throws IOException {
+        return ImportedLine.parse(line, field -> {
+            throw new AssertionError(field + " is ignored");
+        });
     }
 }
