@@ -402,11 +402,13 @@ public interface QueueMXBean {
     @Impact(Impact.Kind.DELETES)
     String delete(@Description("The id of the message, as browse shows it") long id);
 
-    @Description("Permanently deletes ALL ready and delayed messages at once, without asking, and returns their number")
+    @Description(
+            "Permanently deletes ALL ready and delayed messages at once, without asking, and returns their number; on a topic, not those of its subscribers")
     @Impact(Impact.Kind.DELETES)
     long purge();
 
-    @Description("Permanently deletes ALL dead letters in this queue at once, without asking, and returns their number")
+    @Description(
+            "Permanently deletes ALL dead letters in this queue at once, without asking, and returns their number; on a topic, not those of its subscribers")
     @Impact(Impact.Kind.DELETES)
     long purgeDead();
 

@@ -223,7 +223,7 @@ class WebUiTest {
         Page page = open("#/queues/shared");
         assertThat(page.locator(".tabs a:visible")).hasCount(6);
         button(page, "Send a message").click();
-        page.locator("dialog textarea").fill("hello");
+        page.locator("dialog textarea").first().fill("hello");
         page.locator("dialog summary").click();
         page.locator("dialog [name=tenant]").fill("<b>small</b> & co");
         button(page, "Send").click();
@@ -321,6 +321,62 @@ class WebUiTest {
     }
 
     @Test
+    void aFinishedMessageIsFoundByItsKeyAndTheFocusIsKept() {
+        RaftQueue<String> reports = queue("keyed");
+        reports.changeSettings(Map.of("keepOutcomes", "1h"));
+        reports.send("first", SendOptions.none().key("job 1"));
+        reports.send("second");
+        reports.leaseAsync(Duration.ofMinutes(1)).join().ack();
+        Page page = open("#/queues/keyed/search?key=other");
+        assertThat(page.getByText("No message matches")).isVisible();
+
+        page.getByLabel("Search for").fill("job 1");
+        page.getByLabel("Search for").press("Enter");
+        assertThat(page.locator(".outcome .tag")).hasText("done");
+        assertThat(page.getByLabel("Search for")).isFocused();
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-key.png")));
+
+        page.locator(".tabs a").first().click();
+        button(page, "Purge…").press("Enter");
+        button(page, "Purge 1 message").press("Enter");
+        assertThat(page.getByText("No ready messages")).isVisible();
+        assertThat(page.locator(".tabs [aria-current]")).isFocused();
+        NODES.get(0).deleteQueue("keyed").join();
+    }
+
+    @Test
+    void aTopicSaysWhatItsActionsMeanForItsSubscribers() {
+        queue("sales").send("held");
+        queue("sales").addSubscription(Subscription.of("ledger").where("city", "Łódź, a=b"));
+        Page page = open("#/queues/sales");
+
+        button(page, "Pause").click();
+        assertThat(page.locator("#toast .warning")).containsText("set that on its subscribers (ledger)");
+        assertThat(page.locator(".heading .tag")).hasText("topic");
+        assertThat(button(page, "Resume")).isVisible();
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-warning.png")));
+
+        button(page, "Send a message").click();
+        page.locator("dialog summary").click();
+        page.locator("[name=headers]").fill("city");
+        button(page, "Send").click();
+        assertThat(page.locator("dialog .error-text")).containsText("name=value");
+        page.locator("[name=headers]").fill("city = Łódź, a=b\n\ntype=paid\n");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-headers.png")));
+        button(page, "Send").click();
+        assertThat(page.locator("#toast")).containsText("Sent");
+        assertThat(queue("ledger").peek().headers()).isEqualTo(Map.of("city", "Łódź, a=b", "type", "paid"));
+
+        page.navigate(url + "#/queues/ledger");
+        assertThat(page.locator("h1")).containsText("ledger");
+        button(page, "Delete queue").click();
+        assertThat(page.locator("dialog")).containsText("ends its subscription to sales");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-delete.png")));
+        NODES.get(0).deleteQueue("sales").join();
+        NODES.get(0).deleteQueue("ledger").join();
+    }
+
+    @Test
     void htmlInMessagesIsEscaped() {
         String evil = "<img src=x onerror=\"document.title='owned'\"><script>document.title='owned'</script>";
         queue("html").send(evil);
@@ -377,7 +433,7 @@ class WebUiTest {
 
     private static void send(Page page, String text) {
         button(page, "Send a message").click();
-        page.locator("dialog textarea").fill(text);
+        page.locator("dialog textarea").first().fill(text);
         button(page, "Send").click();
         assertThat(page.locator("#toast")).containsText("Sent: ");
     }
@@ -503,7 +559,7 @@ class WebUiTest {
         page.locator("summary").first().click();
         assertThat(page.locator(".detail .error-text").innerText()).contains("1\n\tat Labels");
         button(page, "Edit and requeue…").click();
-        page.locator("dialog textarea").fill("parcel 1, High Street");
+        page.locator("dialog textarea").first().fill("parcel 1, High Street");
         button(page, "Save and requeue").click();
         assertThat(page.locator("summary")).hasCount(4);
         assertThat(page.locator(".by-error .scan")).isHidden();
@@ -637,7 +693,7 @@ class WebUiTest {
         assertThat(page.locator("summary .tag")).hasText("dead, in bills-parked");
         page.locator("summary").click();
         button(page, "Edit and requeue…").click();
-        page.locator("dialog textarea").fill("fixed");
+        page.locator("dialog textarea").first().fill("fixed");
         button(page, "Save and requeue").click();
         assertThat(page.locator("#toast")).containsText("was changed");
 

@@ -1,13 +1,23 @@
 import {h, setText} from './dom.js';
-import {login, queuePath, request} from './server.js';
+import {login, queuePath, request, warnings} from './server.js';
 
 /** Shows a notification at the bottom of the page for a few seconds. */
 export function toast(text, isError = false) {
   const container = document.getElementById('toast');
   const line = h('p', {class: isError ? 'failure' : null}, text);
-  container.replaceChildren(line);
+  container.querySelector(':not(.warning)')?.remove();
+  container.prepend(line);
   setTimeout(() => line.remove(), isError ? 12_000 : 5_000);
 }
+
+// A warning stays below the notification of its action.
+warnings.addEventListener('warning', ({detail}) => {
+  const container = document.getElementById('toast');
+  const line = h('p', {class: 'warning'}, `Warning: ${detail}.`);
+  container.querySelector('.warning')?.remove();
+  container.append(line);
+  setTimeout(() => line.remove(), 12_000);
+});
 
 /** Opens a modal form. `onSubmit` runs when it is submitted; if that fails, the dialog stays open and shows the error. */
 export function dialog({title, content = [], action, danger, onSubmit}) {
@@ -41,6 +51,19 @@ export function dialog({title, content = [], action, danger, onSubmit}) {
 export const field = (label, input, hint) =>
   h('label', {class: 'field'}, h('span', {}, label), input, hint && h('small', {}, hint));
 
+/** Converts lines of name=value to a JSON object in ASCII, which is all that an HTTP header can carry. */
+function headersAsJson(text) {
+  const headers = new Map();
+  for (const line of text.split('\n').map(each => each.trim()).filter(Boolean)) {
+    const [, name, value] = /^([^=]+?)\s*=\s*(.*)$/.exec(line) ?? [];
+    if (name == null || headers.has(name)) {
+      throw new Error(`Write each header once, as name=value: ${line}`);
+    }
+    headers.set(name, value);
+  }
+  return JSON.stringify(Object.fromEntries(headers)).replace(/[^ -~]/g, c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
 export function openSendDialog(queue, onSent) {
   const body = h('textarea', {name: 'body', rows: 9, spellcheck: 'false', autofocus: true, placeholder: '{"id": 1}'});
   dialog({
@@ -50,7 +73,9 @@ export function openSendDialog(queue, onSent) {
       !queue && field('Queue', h('input', {name: 'queue', required: true, pattern: '[A-Za-z0-9._\\-]{1,128}', value: 'default'}),
         'The first message creates it.'),
       field('Message', body, 'JSON is delivered as JSON, anything else as text.'),
-      h('details', {class: 'more'}, h('summary', {}, 'Key, group, delay, priority, name, tenant'),
+      h('details', {class: 'more'}, h('summary', {}, 'Headers, key, group, delay, priority, name, tenant'),
+        field('Headers', h('textarea', {name: 'headers', rows: 2, spellcheck: 'false', placeholder: 'type=paid'}),
+          'One name=value on each line. The filters of a topic select by them.'),
         field('Key', h('input', {name: 'key'}), 'Idempotency key: repeated sends with the same key store the message once.'),
         field('Group', h('input', {name: 'group'}), 'Messages of one group are delivered one at a time, in order.'),
         field('Delay', h('input', {name: 'delay', placeholder: '30s'}), 'Time before the message can be received.'),
@@ -69,7 +94,7 @@ export function openSendDialog(queue, onSent) {
       // No content type, so that the node detects JSON. Read the textarea directly: form data has CRLF line endings.
       const response = await request('POST', `${queuePath(to)}/messages?${options}`, {
         body: new Blob([body.value]),
-        headers: form.get('key') ? {'Idempotency-Key': form.get('key')} : {},
+        headers: {'Message-Headers': headersAsJson(form.get('headers')), ...form.get('key') && {'Idempotency-Key': form.get('key')}},
       });
       const {id, replacedId} = JSON.parse(response);
       toast(`Sent: message ${id} in ${to}.${replacedId ? ` It replaced message ${replacedId}.` : ''}`);

@@ -113,9 +113,10 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   async function setPaused() {
     const paused = !queue().paused;
+    const affected = queue().topic ? 'the messages that it still holds' : 'its messages';
     try {
       await request('PUT', queuePath(name), {body: JSON.stringify({paused})});
-      toast(paused ? `${name} is paused: its messages are not delivered.` : `${name} was resumed.`);
+      toast(paused ? `${name} is paused: ${affected} are not delivered.` : `${name} was resumed.`);
     } catch (error) {
       toast(error.message, true);
     }
@@ -124,10 +125,12 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   function removeQueue() {
     const {ready, leased, delayed, dead, topic} = queue();
+    const sources = poller.overview.queues.filter(other => other.topic?.subscribers.includes(name)).map(other => other.name);
     dialog({
       title: `Delete ${name} with ${pluralize(ready + leased + delayed + dead, 'message')}?`,
       content: [h('p', {}, 'This permanently deletes its settings and all its messages, including leased ones.',
-        topic && ` It also ends ${pluralize(topic.subscribers.length, 'subscription')}; the subscribers keep their messages.`)],
+        topic && ` It also ends ${pluralize(topic.subscribers.length, 'subscription')}; the subscribers keep their messages.`,
+        sources.length > 0 && ` It also ends its subscription to ${sources.join(', ')}, whose later messages it will miss.`)],
       action: 'Delete queue',
       danger: true,
       onSubmit: async () => {
@@ -203,6 +206,17 @@ export function queueView(name, initialState, initialParams, poller, back) {
     return messages(response);
   }
 
+  /** If the focus was in the old content, it moves to the search field or the tab, so that a keyboard user keeps the place. */
+  function replaceBody(parts) {
+    const hadFocus = body.contains(document.activeElement);
+    body.replaceChildren(...parts);
+    if (hadFocus) {
+      const input = body.querySelector('input[type=search]');
+      (input ?? tabs.find(tab => tab.tabState === state).link).focus({preventScroll: true});
+      input?.select();
+    }
+  }
+
   /** Renders the result, unless it became outdated in the meantime. */
   async function show(build) {
     const requested = version;
@@ -216,7 +230,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     }
     if (requested === version) {
       loading = false;
-      body.replaceChildren(...parts);
+      replaceBody(parts);
       renderedCount = found;
     }
   }

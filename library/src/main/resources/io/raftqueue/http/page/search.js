@@ -28,10 +28,28 @@ async function outcomeView(queue, id, notFound) {
   } catch (error) {
     return h('p', {class: 'none', role: 'alert'}, notFound, error.status !== 404 && ` (${error.message})`);
   }
-  const {state, error, movedTo, movedId, contentType} = outcome;
+  const {state} = outcome;
   if (!ENDINGS[state]) {
     return h('p', {class: 'none', role: 'alert'}, notFound, state === 'unknown' ? ' (its outcome is not known either)' : ` (it is ${state} again)`);
   }
+  return endingView(outcome);
+}
+
+/** Shows what became of the newest message with this key, if it has left a queue that keeps outcomes. */
+async function endingByKey(queue, key) {
+  try {
+    const [outcome] = messages(`[${(await request('GET', `${queuePath(queue)}/messages:outcome?key=${encodeURIComponent(key)}`)).trim()}]`);
+    return ENDINGS[outcome.state] && (outcome.state !== 'dead' || outcome.movedTo) ? [endingView(outcome)] : [];
+  } catch (error) {
+    if (error.status === 400) { // the queue keeps no outcomes, or the text is no key
+      return [];
+    }
+    throw error;
+  }
+}
+
+function endingView(outcome) {
+  const {state, error, movedTo, movedId, contentType} = outcome;
   return h('div', {class: 'detail outcome'},
     h('p', {}, h('span', {class: state === 'dead' ? 'tag critical' : 'tag'}, state),
       ` Message ${outcome.id} ${ENDINGS[state]}${state !== 'done' ? '' : contentType ? ', with this result' : ', without a result'}.`,
@@ -57,7 +75,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
     }
   }}, select, input, h('button', {class: 'primary'}, 'Search'));
   if (!value) {
-    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, tenants, headers and errors. With keepOutcomes, a message id also finds a finished message.')];
+    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, tenants, headers and errors. With keepOutcomes, a message id or a key also finds a finished message.')];
   }
   const list = messageList(queue, roles, onChange, {holder, showState: true, expanded: field === 'id'});
   if (field === 'id') {
@@ -68,6 +86,7 @@ export async function searchView(queue, params, roles, holder, onChange) {
       return [form, error.status === 404 ? await outcomeView(queue, value, error.message) : h('p', {class: 'none', role: 'alert'}, error.message)];
     }
   }
+  const ending = field === 'key' ? await endingByKey(queue, value) : [];
   const none = h('p', {class: 'none', hidden: true}, 'No message matches. Messages that were consumed are not kept.');
   const query = new URLSearchParams({[field]: value, limit: PAGE_SIZE, ...field === 'error' && {state: 'dead'}});
   let sincePause = 0;
@@ -77,9 +96,9 @@ export async function searchView(queue, params, roles, holder, onChange) {
     return sincePause < PAGE_SIZE;
   }, complete => {
     sincePause = 0;
-    none.hidden = !complete || list.size() > 0;
+    none.hidden = !complete || list.size() + ending.length > 0;
   });
-  return [form, progress, list.element, none];
+  return [form, ...ending, progress, list.element, none];
 }
 
 /** Returns the list of the dead letters that wait in the dead-letter queue, which may also hold those of other queues. */

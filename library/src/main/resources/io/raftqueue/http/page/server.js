@@ -23,6 +23,9 @@ export const login = {
   },
 };
 
+/** Reports each request that lacks its usual effect. */
+export const warnings = new EventTarget();
+
 /** Returns the response body. Throws HttpError for an error status, and another error if there is no response. */
 export async function request(method, path, {body, headers = {}, timeout = 70_000} = {}) {
   const allHeaders = {'X-Requested-With': 'RaftQueue', ...headers};
@@ -38,6 +41,9 @@ export async function request(method, path, {body, headers = {}, timeout = 70_00
     signal: AbortSignal.timeout(timeout),
   });
   const text = await response.text();
+  if (response.headers.has('Queue-Warning')) {
+    warnings.dispatchEvent(new CustomEvent('warning', {detail: response.headers.get('Queue-Warning')}));
+  }
   if (!response.ok) {
     throw new HttpError(response.status, reason(text) ?? `HTTP status ${response.status}`);
   }

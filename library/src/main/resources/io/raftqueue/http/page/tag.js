@@ -16,7 +16,7 @@ const topicTrouble = topic => topic?.blocking.length ? `topic blocked by ${topic
 /** Shows the most severe state of the queue. */
 export function updateTag(tag, queue) {
   const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused ? 'sends refused' : queue.full ? 'full' : topicTrouble(queue.topic);
-  setText(tag, critical ?? (queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : queue.topic ? 'topic' : ''));
+  setText(tag, critical ?? (queue.topic ? 'topic' : queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : ''));
   setAttr(tag, 'title', heapRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
   setAttr(tag, 'class', critical ? 'tag critical' : 'tag');
 }

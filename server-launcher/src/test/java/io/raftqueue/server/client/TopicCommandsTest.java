@@ -62,6 +62,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         assertThat(listed.err()).contains("3 published, of which 1 matched no filter");
         assertThat(succeed("list", "--json=false").out()).contains("topic, drops for " + emails);
         assertThat(run("delete", name).err()).contains("0 messages and 2 subscriptions");
+        assertThat(run("delete", billing).err()).contains("its subscription to " + name);
 
         assertThat(run("unsubscribe", name, billing).err()).contains("--yes");
         succeed("unsubscribe", name, billing, "--yes");

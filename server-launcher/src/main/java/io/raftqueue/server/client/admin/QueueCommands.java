@@ -393,9 +393,23 @@ public final class QueueCommands {
                     ? listing.json().path("subscriptions").size()
                     : 0;
             question.confirm("remove queue " + queue + " with " + count + " messages"
-                    + (subscriptions == 0 ? "" : " and " + subscriptions + " subscriptions") + "?");
+                    + (subscriptions == 0 ? "" : " and " + subscriptions + " subscriptions")
+                    + (question.isAnswered() ? "" : ownSubscriptions(client)) + "?");
             var unused = client.delete(ClusterClient.queue(queue)).json();
             return 0;
+        }
+
+        /** Names the queue's topics, as far as the token may see them. */
+        private String ownSubscriptions(ClusterClient client) throws InterruptedException {
+            List<String> topics = new ArrayList<>();
+            for (JsonNode other : client.get("/overview").execute().json().path("queues")) {
+                for (JsonNode subscriber : other.path("topic").path("subscribers")) {
+                    if (subscriber.asText().equals(queue)) {
+                        topics.add(other.path("name").asText());
+                    }
+                }
+            }
+            return topics.isEmpty() ? "" : " and its subscription to " + String.join(", ", topics);
         }
     }
 
