@@ -293,7 +293,7 @@ final class QueueBean implements QueueMXBean {
             if (groups.omitted() > 0) {
                 table.add("-", groups.omitted(), "rarer errors");
             }
-            return table.lines();
+            return table.linesForDialog();
         });
     }
 
@@ -464,7 +464,7 @@ final class QueueBean implements QueueMXBean {
                     tenant.ready() == 0 ? "-" : NodeBean.age(tenant.oldestAge()),
                     TenantText.limits(tenant.throttledBy(), tenant.refusedBy()));
         }
-        return table.lines();
+        return table.linesForDialog();
     }
 
     @Override
@@ -490,7 +490,7 @@ final class QueueBean implements QueueMXBean {
                     status.refused(),
                     (state.isEmpty() ? "" : state + ", ") + SubscriptionText.filter(subscription.filter()));
         }
-        return table.lines();
+        return table.linesForDialog();
     }
 
     @Override

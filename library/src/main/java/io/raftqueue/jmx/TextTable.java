@@ -29,6 +29,16 @@ final class TextTable {
         return rows.stream().map(row -> line(row, widths)).toList();
     }
 
+    /**
+     * Like {@link #lines}, for the result of an operation. JConsole scrolls its narrow dialog to the end of the text, which would hide
+     * the first column. So the last row ends with a blank line; a further row would mislead programs that count them.
+     */
+    List<String> linesForDialog() {
+        List<String> lines = new ArrayList<>(lines());
+        lines.set(lines.size() - 1, lines.get(lines.size() - 1) + "\n ");
+        return lines;
+    }
+
     private static String line(List<String> row, int[] widths) {
         var line = new StringBuilder();
         for (int i = 0; i < widths.length; i++) {

@@ -231,6 +231,9 @@ class ConsoleTest {
                         "SUBSCRIBER|BACKLOG|FORWARDED|DROPPED|REFUSED|STATE AND FILTER",
                         "audit|1|1|0|1|blocking, all messages",
                         "emails|0|0|0|0|drops when full, !test; type=new,paid");
+        assertThat(((String[]) invoke(bean, "subscriptions"))[2])
+                .as("the end, to which JConsole scrolls")
+                .endsWith("\n ");
     }
 
     @Test
