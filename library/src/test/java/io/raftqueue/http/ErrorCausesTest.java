@@ -222,6 +222,20 @@ class ErrorCausesTest {
                 .startsWith("parameter \"moved\" is not known");
     }
 
+    /** The command line of 0.2.0 cannot resume an import without the first phrase, and adds a remedy to the second. */
+    @Test
+    void theOldestCommandLineFindsItsPhrases() throws IOException {
+        assertThat(assertProblem(
+                        ErrorCause.of(ErrorCode.EXPIRES_BEFORE_DELIVERY, name),
+                        send + ":batch",
+                        "{'messages':[{'payload':1,'key':'k'},{'payload':0,'delay':'1h','ttl':'1s'}]}"))
+                .contains(" would expire ");
+        queue.changeSettings(Map.of("maxMessages", "1"));
+        queue.send("1");
+        assertThat(assertProblem(ErrorCause.of(ErrorCode.QUEUE_FULL, name), send, "1"))
+                .contains(" is full: ");
+    }
+
     @Test
     void readinessHasACode() throws IOException {
         assertThat(node.status().notReadyCode()).isNull();
