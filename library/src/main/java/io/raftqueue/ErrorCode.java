@@ -28,6 +28,8 @@ public enum ErrorCode {
     TOO_MANY_REDRIVES,
     /** The node or client has too much work in flight. */
     OVERLOADED,
+    /** The client has exceeded the request rate of its token. */
+    TOO_OFTEN,
     /** Disk space is low. */
     STORAGE_FULL,
     /** A message, result or batch exceeds a size limit. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.backend;
 
+import io.raftqueue.ErrorCause;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.TimeText;
@@ -199,9 +200,9 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     }
 
     /** The exception for a call whose deadline passed while it was queued. */
-    protected RuntimeException timedOutInQueue(long now, String nodeState) {
+    protected RuntimeException timedOutInQueue(ErrorCause cause, long now, String nodeState) {
         return new NoLeaderException(
-                "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + nodeState + ")");
+                cause, "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + nodeState + ")");
     }
 
     public final String elapsed(long now) {

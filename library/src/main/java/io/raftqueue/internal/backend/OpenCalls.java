@@ -14,6 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -36,6 +37,7 @@ public final class OpenCalls {
     private final String node;
     private final HeapShare heap;
     private final Runnable needsTicks;
+    private final LongFunction<ErrorCode> timeoutCode;
     private final Queue<OpenCall<?>> open = new ConcurrentLinkedQueue<>();
     /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
     private final AtomicLong waiting = new AtomicLong();
@@ -44,11 +46,15 @@ public final class OpenCalls {
      * @param heap accounts for the heap usage of queued calls
      */
     public OpenCalls(String node, HeapShare heap) {
-        this(node, heap, () -> {});
+        this(node, heap, () -> {}, since -> ErrorCode.NO_LEADER);
     }
 
-    /** @param needsTicks called after each change that {@link #tick} has to follow up */
-    public OpenCalls(String node, HeapShare heap, Runnable needsTicks) {
+    /**
+     * @param needsTicks called after each change that {@link #tick} has to follow up
+     * @param timeoutCode see {@link QueueBackend#timeoutCode}
+     */
+    public OpenCalls(String node, HeapShare heap, Runnable needsTicks, LongFunction<ErrorCode> timeoutCode) {
+        this.timeoutCode = timeoutCode;
         this.needsTicks = needsTicks;
         this.node = node;
         this.heap = heap;
@@ -167,6 +173,7 @@ public final class OpenCalls {
 
     private void timeOut(OpenCall<?> call, long now, String state) {
         String within = " within " + call.elapsed(now);
+        ErrorCause cause = ErrorCause.of(timeoutCode.apply(call.since));
         boolean aborted = call.abort(
                         Stage.SUBMITTED,
                         new NoLeaderException(
@@ -174,20 +181,22 @@ public final class OpenCalls {
                                 "not applied: " + node + " did not get to this request" + within
                                         + ": its disk is not responding, or the machine is overloaded; try another "
                                         + "node, retry is safe"))
-                || (call.get() == Stage.WAITING && call.abort(Stage.WAITING, call.timedOutInQueue(now, state)));
+                || (call.get() == Stage.WAITING && call.abort(Stage.WAITING, call.timedOutInQueue(cause, now, state)));
         Stage stage = aborted ? Stage.ABORTED : call.get();
         if (stage == Stage.WAITING) { // a client has just requeued it
             timeOut(call, now, state);
         } else if (stage == Stage.ABORTED && !aborted && now - call.deadline >= ABORT_GRACE_NANOS) {
-            call.caller.completeExceptionally(call.timedOutInQueue(now, state));
+            call.caller.completeExceptionally(call.timedOutInQueue(cause, now, state));
         } else if (stage == Stage.IN_FLIGHT) {
             call.caller.completeExceptionally(
                     call.mutates
                             ? new OutcomeUnknownException(
                                     "outcome unknown: it was submitted, but no majority confirmed it" + within
                                             + "; it may have been applied, or may still be (" + state + ")")
-                            : new NoLeaderException("no leader confirmed by a majority answered this read" + within
-                                    + "; nothing was changed, retry is safe (" + state + ")"));
+                            : new NoLeaderException(
+                                    cause,
+                                    "no leader confirmed by a majority answered this read" + within
+                                            + "; nothing was changed, retry is safe (" + state + ")"));
         }
     }
 }

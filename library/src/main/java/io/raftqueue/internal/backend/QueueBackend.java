@@ -1,5 +1,6 @@
 package io.raftqueue.internal.backend;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Feature;
@@ -249,6 +250,11 @@ public interface QueueBackend extends AutoCloseable {
 
     /** Describes the state of this backend in one line, for exception messages. */
     String describeState();
+
+    /** Returns why a call that began at this time has timed out without being applied. */
+    default ErrorCode timeoutCode(long sinceNanos) {
+        return ErrorCode.NO_LEADER;
+    }
 
     /** Whether a leader is known. Cheap, and never blocks. */
     boolean hasLeader();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.ErrorCause;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
@@ -56,7 +57,9 @@ final class CallerFailures {
                 ? new OverloadedException(
                         "not applied: nothing more is taken from queue " + queue + " while " + consumers.memory.used()
                                 + " bytes of messages wait for the handlers of this node's callers: " + state)
-                : new NoLeaderException("not applied: no take from queue " + queue + " could be started within "
-                        + TimeText.of(TimeUnit.NANOSECONDS.toMillis(caller.timeoutNanos)) + ": " + state);
+                : new NoLeaderException(
+                        ErrorCause.of(consumers.backend.timeoutCode(caller.deadline - caller.timeoutNanos)),
+                        "not applied: no take from queue " + queue + " could be started within "
+                                + TimeText.of(TimeUnit.NANOSECONDS.toMillis(caller.timeoutNanos)) + ": " + state);
     }
 }

@@ -1,10 +1,21 @@
 package io.raftqueue.internal.remote.client;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.remote.ClientFailure;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The failure of one attempt to send a request. Another attempt may succeed. */
 final class AttemptFailure extends Exception {
     private static final long serialVersionUID = 1L;
+
+    /** Other codes would mislead: a server that is closing, for example, does not mean that the client is closed. */
+    private static final Set<ErrorCode> PASSED_ON = Set.of(
+            ErrorCode.TOO_OFTEN,
+            ErrorCode.OVERLOADED,
+            ErrorCode.UPGRADE_REQUIRED,
+            ErrorCode.STALLED,
+            ErrorCode.REMOVED);
 
     enum Kind {
         /** The server or the network failed, so the client fails over. */
@@ -28,8 +39,17 @@ final class AttemptFailure extends Exception {
     /** Whether this attempt may have been applied. */
     final boolean outcomeUnknown;
 
+    /** The code for the calls that time out after this failure without having been applied. */
+    final ErrorCode code;
+
     AttemptFailure(Kind kind, String reason, boolean outcomeUnknown) {
+        this(kind, null, reason, outcomeUnknown);
+    }
+
+    /** @param reported the code in the server's response, if it had one */
+    AttemptFailure(Kind kind, @Nullable ErrorCode reported, String reason, boolean outcomeUnknown) {
         super(reason, null, false, false);
+        this.code = reported != null && PASSED_ON.contains(reported) ? reported : ErrorCode.NO_LEADER;
         this.kind = kind;
         this.outcomeUnknown = outcomeUnknown;
     }

@@ -142,7 +142,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         this.healthCheckedAt = healthWantedUntil - MIN_HEALTH_CHECK_INTERVAL_NANOS;
         this.supervisor = new Supervisor(name);
         this.timer = clock.newScheduler(supervisor.threads("raftqueue-" + name + "-deadlines"));
-        this.calls = new OpenCalls(name, heap, this::scheduleTick);
+        this.calls = new OpenCalls(name, heap, this::scheduleTick, this::timeoutCode);
         this.threads = new ClientThreads("raftqueue-" + name + "-http", supervisor);
         this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, clock, timer);
         this.requests = newRequests();
@@ -463,6 +463,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
                 throw lifecycle.isStopped()
                         ? closedException()
                         : new NoLeaderException(
+                                ErrorCause.of(timeoutCode(call.since)),
                                 "no server responded in time; nothing was changed, retry is safe: " + describeState());
             } else if (failure != null) {
                 throw failure instanceof CompletionException known ? known : new CompletionException(failure);
@@ -639,6 +640,11 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         checkHealth();
         String lastError = servers.lastError();
         return lastError.isEmpty() ? List.of() : List.of(lastError);
+    }
+
+    @Override
+    public ErrorCode timeoutCode(long sinceNanos) {
+        return servers.timeoutCode(sinceNanos);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Feature;
@@ -304,6 +305,7 @@ final class Server implements AutoCloseable {
         } else if (kind == ClientFailure.Kind.UNAVAILABLE || maybeApplied) {
             throw new AttemptFailure(
                     AttemptFailure.Kind.REJECTED,
+                    ErrorCode.fromText(problem(reply, "code", type.substring(type.lastIndexOf(':') + 1))),
                     "HTTP " + status + ": " + detail,
                     ErrorResponses.isOutcomeUnknown(status, type));
         }

@@ -2,6 +2,8 @@ package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
@@ -65,6 +67,9 @@ final class Servers implements AutoCloseable {
     /** Why the last request got no response, or empty if it got one. */
     private volatile String lastError = "no server has been contacted yet";
 
+    private record Failure(ErrorCode code, long at) {}
+
+    private volatile @Nullable Failure lastFailure;
     private volatile long respondedAt;
     private volatile ServerInfo info = ServerInfo.UNKNOWN;
 
@@ -203,7 +208,8 @@ final class Servers implements AutoCloseable {
         if (kind == AttemptFailure.Kind.WRONG_CLUSTER && cluster != null) {
             binding.onRejected(index, cluster);
         }
-        throw new AttemptFailure(kind, retryable.text(), unknown);
+        ErrorCause cause = retryable.cause();
+        throw new AttemptFailure(kind, cause == null ? null : cause.code(), retryable.text(), unknown);
     }
 
     private void onFailure(int index, Exchange exchange, ClientRequest request, AttemptFailure failure) {
@@ -218,6 +224,7 @@ final class Servers implements AutoCloseable {
             return;
         }
         Server server = servers.get(index);
+        lastFailure = new Failure(failure.code, now);
         lastError = server + ": " + failure.reason();
         server.connections.failOver();
         if (current == index) {
@@ -382,6 +389,12 @@ final class Servers implements AutoCloseable {
     /** Returns why the last request got no response, or an empty string if it got one. */
     String lastError() {
         return lastError;
+    }
+
+    /** Returns why a call that began at this time has timed out. Under a rate limit, other requests succeed meanwhile. */
+    ErrorCode timeoutCode(long since) {
+        Failure last = lastFailure;
+        return last != null && (!lastError.isEmpty() || last.at - since >= 0) ? last.code : ErrorCode.NO_LEADER;
     }
 
     /** Returns the time of the last response. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.call;
 
+import io.raftqueue.ErrorCause;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
@@ -145,9 +146,9 @@ public final class ClientSession {
         }
 
         @Override
-        protected RuntimeException timedOutInQueue(long now, String nodeState) {
+        protected RuntimeException timedOutInQueue(ErrorCause cause, long now, String nodeState) {
             return gate == null || gate.isSupported(this)
-                    ? super.timedOutInQueue(now, nodeState)
+                    ? super.timedOutInQueue(cause, now, nodeState)
                     : VersionGate.rejection(this, nodeState);
         }
 
