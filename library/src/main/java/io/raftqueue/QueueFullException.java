@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 public final class QueueFullException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
+    /** Repeats the tenant of the cause, because it is part of the released serialized form. */
+    private final @Nullable String tenant;
+
     private final @Nullable String subscriber;
 
     /** Creates an exception with the given detail message. */
@@ -33,6 +36,7 @@ public final class QueueFullException extends RaftQueueException {
     private QueueFullException(
             ErrorCause errorCause, String message, @Nullable Throwable cause, @Nullable String subscriber) {
         super(Retry.NOT_APPLIED, errorCause, message, cause);
+        this.tenant = errorCause.tenant();
         this.subscriber = subscriber;
     }
 
@@ -81,6 +85,6 @@ public final class QueueFullException extends RaftQueueException {
      * @since 0.5.0
      */
     public @Nullable String tenant() {
-        return errorCause().tenant();
+        return tenant;
     }
 }

@@ -23,7 +23,9 @@ public abstract class RaftQueueException extends RuntimeException {
     }
 
     private final Retry retry;
-    private final ErrorCause errorCause;
+
+    /** Null in an exception that a release before 0.6.0 has serialized. */
+    private final @Nullable ErrorCause errorCause;
 
     protected RaftQueueException(Retry retry, String message, @Nullable Throwable cause) {
         this(retry, ErrorCause.of(ErrorCode.OTHER), message, cause);
@@ -46,6 +48,6 @@ public abstract class RaftQueueException extends RuntimeException {
      * @since 0.6.0
      */
     public ErrorCause errorCause() {
-        return errorCause;
+        return errorCause == null ? ErrorCause.of(ErrorCode.OTHER) : errorCause;
     }
 }
