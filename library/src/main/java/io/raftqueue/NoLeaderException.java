@@ -1,5 +1,7 @@
 package io.raftqueue;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The call was not applied because the cluster was unavailable to it. A retry is safe. A missing leader is only the most
  * common cause; {@link #errorCause} and the message name the actual one:
@@ -34,5 +36,14 @@ public final class NoLeaderException extends RaftQueueException {
      */
     public NoLeaderException(ErrorCause errorCause, String message) {
         super(Retry.NOT_APPLIED, errorCause, message, null);
+    }
+
+    /**
+     * Creates an exception with the given {@link #errorCause}, detail message and underlying failure.
+     *
+     * @since 0.6.0
+     */
+    public NoLeaderException(ErrorCause errorCause, String message, @Nullable Throwable cause) {
+        super(Retry.NOT_APPLIED, errorCause, message, cause);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.InvalidRequestException;
 import io.raftqueue.RaftQueueException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -15,7 +16,7 @@ final class PlainErrors {
     static <V> V call(Supplier<V> operation) {
         try {
             return operation.get();
-        } catch (RaftQueueException e) {
+        } catch (RaftQueueException | InvalidRequestException e) {
             throw plain(e);
         } catch (CompletionException e) {
             throw plain(e.getCause() == null ? e : e.getCause());

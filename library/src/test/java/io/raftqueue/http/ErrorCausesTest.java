@@ -17,6 +17,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.testing.TestCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -245,6 +246,22 @@ class ErrorCausesTest {
             closed.close();
             assertThat(closed.status().notReadyCode()).isEqualTo(ErrorCode.CLOSING);
             assertThat(RawHttp.once(served.address(), "GET /readyz", "").head()).contains("Raftqueue-Code: closing");
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void aWaitForReadinessEndsWithTheCodeOfTheStatus() throws InterruptedException {
+        try (TestCluster cluster = TestCluster.start(2)) {
+            int leader = cluster.leader();
+            RaftNode removed = cluster.node(leader % 2 + 1);
+            cluster.node(leader)
+                    .remove(removed.id(), false, Duration.ofMinutes(1))
+                    .join();
+            await().until(() -> removed.status().notReadyCode() == ErrorCode.REMOVED);
+
+            assertThat(causeOf(() -> removed.awaitReady(Duration.ofMillis(1))))
+                    .isEqualTo(ErrorCause.of(ErrorCode.REMOVED));
         }
     }
 

@@ -109,6 +109,22 @@ class WrappedNodeTest {
     }
 
     @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {"{'maxMessages':7,'keepOutcomes':'1h'}", "{'maxMessages':7,'labels':{'team':'a'}}"})
+    void aPublicSettingNeverChangesBehindTheWrapper(String body) throws Exception {
+        serve(Wrapper.FORWARDS_ALL);
+        jobs.send("job");
+
+        request("PUT " + path, body);
+
+        assertThat(node.queueStats(name).settings().maxMessages() == 7)
+                .as("changed, after %s", calls)
+                .isEqualTo(calls.contains("configureQueue"));
+    }
+
+    @ParameterizedTest
     @EnumSource
     void theWrapperInterceptsWhatThePublicApiCanExpress(Wrapper kind) throws Exception {
         serve(kind);

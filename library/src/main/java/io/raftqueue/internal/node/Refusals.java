@@ -16,6 +16,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.StartRedrive;
 import io.raftqueue.internal.command.TopicRefusals;
+import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.text.TimeText;
 import java.util.List;
 
@@ -39,7 +40,8 @@ final class Refusals {
                 ErrorCause.of(ErrorCode.EXPIRES_BEFORE_DELIVERY, queue),
                 "nothing was sent to queue " + queue
                         + ": " + Payloads.describe(number, "a message")
-                        + " would expire after its time to live, before it can be received after its delay; both"
+                        + ReleasedPhrase.EXPIRES_BEFORE_DELIVERY
+                        + "after its time to live, before it can be received after its delay; both"
                         + " count from the send, and are the queue's (" + TimeText.of(defaults.timeToLive()) + " and "
                         + TimeText.of(defaults.delay())
                         + ") unless the send sets them: use a longer time to live or a shorter delay");
@@ -186,7 +188,7 @@ final class Refusals {
                 : (stats.isFull() ? "" : "this send did not fit, and ") + stats.describeUsage();
         return new QueueFullException(
                 cause,
-                "queue " + queue + " is full: " + usage
+                "queue " + queue + ReleasedPhrase.QUEUE_FULL + usage
                         + "; nothing was stored: consume or purge messages, or raise the limit. "
                         + node.backend.describeState());
     }

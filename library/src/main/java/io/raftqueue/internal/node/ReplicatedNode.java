@@ -1,6 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.Handler;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -562,7 +564,8 @@ public abstract class ReplicatedNode implements InternalNode {
                 String reasons = status.ready() ? "no leader confirmed it" : String.join("; ", status.notReady());
                 String message = "not ready: " + reasons + ": " + backend.describeState() + ", after "
                         + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start));
-                throw failure == null ? new NoLeaderException(message) : new NoLeaderException(message, failure);
+                ErrorCode code = Objects.requireNonNullElse(status.notReadyCode(), ErrorCode.NO_LEADER);
+                throw new NoLeaderException(ErrorCause.of(code), message, failure);
             }
             clock.sleepUntil(clock.nanoTime() + POLL_INTERVAL_NANOS);
         }

@@ -21,11 +21,13 @@ import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.tls.NodeTls;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -204,9 +206,33 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
         if (!values.keySet().stream().allMatch(SettingValues::isPublic)) {
             RaftQueue<?> handle = queue(queue, PayloadCodec.raw());
             if (inner != null && owns(handle)) {
-                return inner.changeSettings(handle.name(), values, timeout);
+                return inTwoSteps(
+                        queue,
+                        values,
+                        SettingValues::isPublic,
+                        timeout,
+                        rest -> inner.changeSettings(handle.name(), rest, timeout));
             }
         }
+        return throughWrapper(queue, values, timeout);
+    }
+
+    /** Calls the wrapper first, even with no settings, so that it can audit or veto every change. */
+    private CompletableFuture<Void> inTwoSteps(
+            String queue,
+            Map<String, String> values,
+            Predicate<String> forWrapper,
+            @Nullable Duration timeout,
+            Function<Map<String, String>, CompletableFuture<Void>> rest) {
+        var unused = QueueSetting.change(values); // validates all values before the first step
+        Map<String, String> first = new LinkedHashMap<>();
+        Map<String, String> second = new LinkedHashMap<>();
+        values.forEach((name, value) -> (forWrapper.test(name) ? first : second).put(name, value));
+        return throughWrapper(queue, first, timeout).thenCompose(applied -> rest.apply(second));
+    }
+
+    private CompletableFuture<Void> throughWrapper(
+            String queue, Map<String, String> values, @Nullable Duration timeout) {
         var change = SettingValues.changeOfPublic(values);
         return timeout == null ? configureQueue(queue, change) : configureQueue(queue, change, timeout);
     }
@@ -214,8 +240,13 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     @Override
     public CompletableFuture<Void> changeSettingsAndExtend(String queue, Map<String, String> values, Duration timeout) {
         RaftQueue<?> handle = queue(queue, PayloadCodec.raw());
-        return owner(handle, "extend the time to live of waiting messages")
-                .changeSettingsAndExtend(handle.name(), values, timeout);
+        InternalNode owner = owner(handle, "extend the time to live of waiting messages");
+        return inTwoSteps(
+                queue,
+                values,
+                name -> SettingValues.isPublic(name) && !name.equals("timeToLive"),
+                timeout,
+                rest -> owner.changeSettingsAndExtend(handle.name(), rest, timeout));
     }
 
     @Override

@@ -10,6 +10,10 @@ public enum ReleasedPhrase {
     TENANT_HEAP_FULL("used up the share of one tenant"),
     /** The outbox goes on with the rows that have a tenant. */
     NO_TENANT_FULL("also for those without a tenant"),
+    /** The import of 0.2.0 finds where to resume. */
+    EXPIRES_BEFORE_DELIVERY(" would expire "),
+    /** The commands of 0.2.0 recognize a full queue. */
+    QUEUE_FULL(" is full: "),
     /** A joining server retries. */
     CHANGE_IN_PROGRESS("change is still running"),
     /** A joining node stops retrying. */

@@ -335,12 +335,10 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
             done = node.changeSettingsAndExtend(name, update.settings(), timeout);
         } else if (update.hasOnlySettings()) {
             done = node.changeSettings(name, update.settings(), timeout);
+        } else if (raw == null || node.isWrapped()) {
+            throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
         } else {
-            RaftQueue<?> handle = node.queue(name, PayloadCodec.raw());
-            if (raw == null || !node.owns(handle)) {
-                throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
-            }
-            done = raw.readBarrier().thenCompose(upToDate -> define(raw, handle.name(), update));
+            done = raw.readBarrier().thenCompose(upToDate -> define(raw, name, update));
         }
         return done.thenCompose(applied ->
                         node.settingWarnings(name, setting -> update.settings().containsKey(setting.name())))
