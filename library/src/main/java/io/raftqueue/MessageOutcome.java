@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * deleted, and so can {@link State#TAKEN}, because a message that reached no consumer is returned. The other final states
  * change only to {@link State#UNKNOWN}.
  *
- * <p>Jackson writes it with the fields of the HTTP API, so a web controller can return it: {@code state} in lower case and, where
+ * <p>Jackson and Gson write it with the fields of the HTTP API, so a web controller can return it: {@code state} in lower case and, where
  * they apply, {@code id}, {@code error}, {@code movedTo}, {@code movedId}, {@code contentType} and {@code result} (JSON or text,
  * otherwise {@code resultBase64}). Ids are strings.
  *
@@ -59,6 +59,7 @@ public interface MessageOutcome {
     /**
      * Decodes the result as JSON, or returns null unless the message is done and has one. A {@code String} or
      * {@code byte[]} may also have been stored as it is. A queue from the Spring Boot starter uses the application's codecs.
+     * For a queue with its own mapper, see {@link io.raftqueue.codec.JsonCodec#forResults}.
      *
      * @throws CodecException with the result, if it cannot be decoded
      */

@@ -9,7 +9,11 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import com.fasterxml.jackson.databind.util.LRUMap;
+import com.fasterxml.jackson.databind.util.LookupCache;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.lang.reflect.Type;
@@ -49,10 +53,14 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     private static final Map<@Nullable ClassLoader, SoftReference<Defaults>> DEFAULTS =
             Collections.synchronizedMap(new WeakHashMap<>());
 
+    /** Null if the codec uses the default mapper. */
+    private final @Nullable ObjectMapper customMapper;
+
     private final JsonWriters writers;
     private final ObjectReader reader;
 
-    private JsonCodec(ObjectMapper mapper, Type payloadType) {
+    private JsonCodec(ObjectMapper mapper, Type payloadType, boolean custom) {
+        this.customMapper = custom ? mapper : null;
         JavaType type = mapper.constructType(payloadType);
         this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         this.writers = new JsonWriters(mapper, type, this::read);
@@ -73,14 +81,30 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
 
     /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type);
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type, true);
     }
 
     /**
      * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the given mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType());
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType(), true);
+    }
+
+    /**
+     * Returns the codec that a queue with this payload codec uses for results. It writes with the default mapper, and with a
+     * custom one only what the default mapper cannot write. It reads with the mapper that knows more of a result's fields.
+     *
+     * @since 0.6.0
+     */
+    public <R> PayloadCodec<R> forResults(TypeReference<R> type) {
+        return customMapper == null
+                ? of(type)
+                : new JsonResultCodec<>(of(type), new JsonCodec<>(customMapper, type.getType(), true));
+    }
+
+    ObjectReader reader() {
+        return reader;
     }
 
     @SuppressWarnings("unchecked") // the key is the payload type
@@ -95,7 +119,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         }
         JsonCodec<?> codec = defaults.codecs().get(type);
         if (codec == null) { // not computeIfAbsent: a module may ask for another codec meanwhile
-            codec = new JsonCodec<>(defaults.mapper(), type);
+            codec = new JsonCodec<>(defaults.mapper(), type, false);
             defaults.codecs().put(type, codec);
         }
         return (JsonCodec<T>) codec;
@@ -107,8 +131,13 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
                 .maxStringLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .build();
+        // Jackson's default type factory and introspector are static, and would keep the classes of an undeployed
+        // application.
+        LookupCache<Object, JavaType> types = new LRUMap<>(16, 200);
         return JsonMapper.builder(
                         JsonFactory.builder().streamReadConstraints(constraints).build())
+                .typeFactory(TypeFactory.defaultInstance().withCache(types))
+                .annotationIntrospector(new JacksonAnnotationIntrospector())
                 .addModules(ObjectMapper.findModules(loader))
                 .addModule(Jackson3Guard.module())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)

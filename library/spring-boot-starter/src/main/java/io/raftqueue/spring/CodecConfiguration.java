@@ -6,6 +6,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.JsonCodec;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.PayloadTypes;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
@@ -30,8 +32,13 @@ final class CodecConfiguration {
     static class Jackson3 {
         @Bean
         @ConditionalOnMissingBean
-        PayloadCodecFactory raftQueueCodecs(JsonMapper applicationMapper) {
-            JsonMapper mapper = Jackson2Nodes.addTo(applicationMapper);
+        PayloadCodecFactory raftQueueCodecs(JsonMapper applicationMapper, Environment environment) {
+            // By default, Jackson 3 rejects the waiting messages of a version whose payload had one primitive less.
+            boolean strict = environment.getProperty(
+                    "spring.jackson.deserialization.fail-on-null-for-primitives", Boolean.class, false);
+            JsonMapper mapper = Jackson2Nodes.addTo(applicationMapper.rebuild())
+                    .configure(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES, strict)
+                    .build();
             return defaults(
                     type -> codec(mapper, type, mapper.writer()),
                     type -> codec(mapper, type, mapper.writerFor(mapper.constructType(type))),

@@ -22,13 +22,10 @@ final class Jackson2Nodes {
 
     private Jackson2Nodes() {}
 
-    /** Returns a copy of the mapper. */
-    static JsonMapper addTo(JsonMapper mapper) {
-        return mapper.rebuild()
-                .addModule(new SimpleModule(Jackson2Nodes.class.getName())
-                        .addSerializer(JsonNode.class, new Serializer())
-                        .addDeserializer(JsonNode.class, new Deserializer()))
-                .build();
+    static JsonMapper.Builder addTo(JsonMapper.Builder mapper) {
+        return mapper.addModule(new SimpleModule(Jackson2Nodes.class.getName())
+                .addSerializer(JsonNode.class, new Serializer())
+                .addDeserializer(JsonNode.class, new Deserializer()));
     }
 
     private static final class Serializer extends ValueSerializer<JsonNode> {

@@ -15,7 +15,6 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
-import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
 import java.util.List;
@@ -292,12 +291,8 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the class is that of the value
     public void setResult(Object value) {
-        Class<Object> type =
-                (Class<Object>) Objects.requireNonNull(value, "result").getClass();
-        ResultCodecs codecs = leases.resultCodecs();
-        setResult(value, codecs == null ? PayloadCodec.json(Object.class) : codecs.forResult(type));
+        setResult(value, leases.resultCodecs().forWriting(Objects.requireNonNull(value, "result")));
     }
 
     @Override

@@ -28,7 +28,6 @@ import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
-import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.time.Clock;
@@ -78,8 +77,7 @@ final class Leases<T> implements WorkSource<T> {
         return node.clock;
     }
 
-    @Nullable
-    ResultCodecs resultCodecs() {
+    DefaultResultCodecs resultCodecs() {
         return queue.payloads.resultCodecs();
     }
 

@@ -6,13 +6,11 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** Converts users' payloads to stored messages and back, and checks the limits. */
 final class Payloads<T> {
@@ -30,10 +28,8 @@ final class Payloads<T> {
         this.clock = clock;
     }
 
-    /** Returns the codecs of results, or null for the default ones. */
-    @Nullable
-    ResultCodecs resultCodecs() {
-        return codec instanceof ResultCodecs codecs ? codecs : null;
+    DefaultResultCodecs resultCodecs() {
+        return new DefaultResultCodecs(codec);
     }
 
     MessageBody encode(T payload, SendOptions options) {

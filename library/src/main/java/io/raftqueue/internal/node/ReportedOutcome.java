@@ -10,30 +10,26 @@ import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.spi.ResultCodecs;
 import io.raftqueue.internal.text.ContentTypes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.AbstractMap;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The public view of an outcome.
- *
- * @param body its result or error text, or null
- * @param codecs those of its queue handle, or null for the default ones
+ * The public view of an outcome. It is also a map with the fields of the HTTP API, so that a controller can return it to a
+ * mapper that ignores Jackson's annotations, such as Gson.
  */
-record ReportedOutcome(
-        String queue,
-        StoredOutcome stored,
-        State state,
-        @Nullable MessageBody body,
-        @Nullable ResultCodecs codecs) implements MessageOutcome {
+final class ReportedOutcome extends AbstractMap<String, Object> implements MessageOutcome {
     private static final Pattern JSON_TYPE = Pattern.compile("(?i)[^;]*[/+]json\\s*(;.*)?");
 
     /** Reads decimals exactly, so that they are written again as they were. */
@@ -41,12 +37,29 @@ record ReportedOutcome(
             .readerFor(Object.class)
             .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS, DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
+    private final String queue;
+    private final StoredOutcome stored;
+    private final State state;
+
+    /** Its result or error text. */
+    private final @Nullable MessageBody body;
+
+    private final DefaultResultCodecs codecs;
+
+    private ReportedOutcome(
+            String queue, StoredOutcome stored, State state, @Nullable MessageBody body, DefaultResultCodecs codecs) {
+        this.queue = queue;
+        this.stored = stored;
+        this.state = state;
+        this.body = body;
+        this.codecs = codecs;
+    }
+
     /**
      * @param supported whether all members can keep outcomes
      * @throws IllegalArgumentException if the queue cannot tell
      */
-    static MessageOutcome of(
-            String queue, OutcomeSource.Report report, boolean supported, @Nullable ResultCodecs codecs) {
+    static MessageOutcome of(String queue, OutcomeSource.Report report, boolean supported, DefaultResultCodecs codecs) {
         State state = switch (report.outcome().kind()) {
             case READY -> State.READY;
             case LEASED -> State.LEASED;
@@ -70,25 +83,18 @@ record ReportedOutcome(
     }
 
     @Override
+    public State state() {
+        return state;
+    }
+
+    @Override
     public long id() {
         return stored.id();
     }
 
     @Override
     public <R> @Nullable R result(Class<R> type) {
-        return result(codecFor(type));
-    }
-
-    /** Text and bytes may have been stored as JSON or as they are, so the content type decides. */
-    @SuppressWarnings("unchecked") // the type has been compared
-    private <R> PayloadCodec<R> codecFor(Class<R> type) {
-        boolean verbatim = type == String.class || type == byte[].class;
-        if (codecs != null && !(verbatim && isJson())) {
-            return codecs.forResult(type);
-        } else if (verbatim && !isJson()) {
-            return (PayloadCodec<R>) (type == String.class ? PayloadCodec.string() : PayloadCodec.bytes());
-        }
-        return PayloadCodec.json(type);
+        return result(codecs.forReading(type, isJson()));
     }
 
     private boolean isJson() {
@@ -162,6 +168,25 @@ record ReportedOutcome(
         } catch (IOException | NumberFormatException malformed) {
             return false;
         }
+    }
+
+    @Override
+    public Set<Entry<String, Object>> entrySet() {
+        return Collections.unmodifiableMap(toJson()).entrySet();
+    }
+
+    /** The fields do not name the queue, so equal maps may be the outcomes of different messages. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ReportedOutcome that
+                && queue.equals(that.queue)
+                && stored.equals(that.stored)
+                && Objects.equals(body, that.body);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(queue, stored);
     }
 
     @Override

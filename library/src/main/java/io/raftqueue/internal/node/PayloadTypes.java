@@ -1,4 +1,4 @@
-package io.raftqueue.spring;
+package io.raftqueue.internal.node;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.Field;
@@ -9,7 +9,6 @@ import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -23,32 +22,28 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.ResolvableType;
-import org.springframework.util.ReflectionUtils;
 
 /**
- * Recovers the type arguments of a generic payload from its content. Jackson writes the type id of a value with
+ * Recovers the type arguments of a generic payload or result from its content. Jackson writes the type id of a value with
  * {@link JsonTypeInfo} only if the declared type has that annotation, and in an erased {@code List} it is {@code Object}.
  */
-final class PayloadTypes {
+public final class PayloadTypes {
     /** Ends the search in a payload that refers to itself. */
     private static final int MAX_DEPTH = 8;
 
     private final Function<Class<?>, @Nullable Class<?>> mixIns;
     private final Map<Class<?>, List<Class<?>>> polymorphicBases = new ConcurrentHashMap<>();
 
-    PayloadTypes(Function<Class<?>, @Nullable Class<?>> mixIns) {
+    public PayloadTypes(Function<Class<?>, @Nullable Class<?>> mixIns) {
         this.mixIns = mixIns;
     }
 
     /** Returns a type such as {@code Wrapped<Event>}, or null if no type argument needs a type id. */
-    @Nullable
-    Type withPolymorphicArguments(Object payload) {
-        ResolvableType type = parameterized(List.of(payload), 0);
-        return type == null ? null : type.getType();
+    public @Nullable Type withPolymorphicArguments(Object payload) {
+        return parameterized(List.of(payload), 0);
     }
 
-    private @Nullable ResolvableType parameterized(List<Object> values, int depth) {
+    private @Nullable Type parameterized(List<Object> values, int depth) {
         Class<?> raw = rawClass(values.get(0));
         if (depth == MAX_DEPTH
                 || raw.getTypeParameters().length == 0
@@ -57,31 +52,48 @@ final class PayloadTypes {
         }
         var contents = new Contents(new HashMap<>());
         values.forEach(value -> contents.addMembers(raw, value, 0));
-        List<@Nullable ResolvableType> arguments = new ArrayList<>();
+        List<@Nullable Type> arguments = new ArrayList<>();
         for (TypeVariable<?> variable : raw.getTypeParameters()) {
             arguments.add(argument(contents.of(variable), depth + 1));
         }
         if (arguments.stream().allMatch(Objects::isNull)) {
             return null;
         }
-        ResolvableType[] complete = new ResolvableType[arguments.size()];
-        Arrays.setAll(
-                complete, i -> Objects.requireNonNullElse(arguments.get(i), ResolvableType.forClass(Object.class)));
-        return ResolvableType.forClassWithGenerics(raw, complete);
+        return new Generic(
+                raw,
+                arguments.stream()
+                        .map(argument -> Objects.<Type>requireNonNullElse(argument, Object.class))
+                        .toList());
     }
 
-    private @Nullable ResolvableType argument(List<Object> values, int depth) {
+    private record Generic(Class<?> raw, List<Type> arguments) implements ParameterizedType {
+        @Override
+        public Type[] getActualTypeArguments() {
+            return arguments.toArray(Type[]::new);
+        }
+
+        @Override
+        public Type getRawType() {
+            return raw;
+        }
+
+        @Override
+        public @Nullable Type getOwnerType() {
+            return raw.getDeclaringClass();
+        }
+    }
+
+    private @Nullable Type argument(List<Object> values, int depth) {
         if (values.isEmpty()) {
             return null;
         }
-        ResolvableType generic = parameterized(values, depth);
+        Type generic = parameterized(values, depth);
         if (generic != null) {
             return generic;
         }
         return polymorphicBases.computeIfAbsent(values.get(0).getClass(), this::findBases).stream()
                 .filter(base -> values.stream().allMatch(base::isInstance))
                 .findFirst()
-                .map(ResolvableType::forClass)
                 .orElse(null);
     }
 
@@ -138,10 +150,18 @@ final class PayloadTypes {
                     if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
                             && !(field.getGenericType() instanceof Class)
                             && field.trySetAccessible()) {
-                        add(field.getGenericType(), ReflectionUtils.getField(field, value), depth);
+                        add(field.getGenericType(), read(field, value), depth);
                     }
                 }
                 add(raw.getGenericSuperclass(), value, depth);
+            }
+        }
+
+        private static @Nullable Object read(Field field, Object owner) {
+            try {
+                return field.get(owner);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException(field + " was made accessible, but cannot be read", e);
             }
         }
 
