@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.spi.InternalNode;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,9 +39,8 @@ final class CounterBaselines {
     /** Takes the baselines now, or in the background when the node is ready. Listeners have no event for that. */
     void start() {
         if (!tryStart()) {
-            var thread = new Thread(this::awaitStart, "raftqueue-" + node.id() + "-metrics");
-            thread.setDaemon(true);
-            thread.start();
+            DaemonThreads.create("raftqueue-" + node.id() + "-metrics", this::awaitStart)
+                    .start();
         }
     }
 

@@ -20,6 +20,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.PeerMessage;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
@@ -68,6 +69,9 @@ class ArchitectureTest {
             "ReplicaStack awaitTermination",
             "Handoff poll",
             "Supervisor sleep");
+
+    /** Stands in for the constructors of {@link Thread}, so it is allowed wherever they would be. */
+    private static final DescribedPredicate<JavaClass> THREADS = belongToAnyOf(DaemonThreads.class);
 
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
@@ -485,8 +489,7 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage(packageName)
                 .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(allowed)
+                .onlyDependOnClassesThat(resideInAnyPackage(allowed).or(THREADS))
                 .allowEmptyShould(true)
                 .check(CLASSES);
     }
@@ -500,7 +503,8 @@ class ArchitectureTest {
                 .that(metrics)
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
-                        .and(DescribedPredicate.not(resideInAnyPackage(API, INTERNAL + "spi.."))))
+                        .and(DescribedPredicate.not(
+                                resideInAnyPackage(API, INTERNAL + "spi..").or(THREADS))))
                 .check(CLASSES);
         noClasses()
                 .that()
@@ -623,6 +627,27 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(ObjectInputStream.class, ObjectOutputStream.class)
+                .check(CLASSES);
+    }
+
+    /** Any other thread would inherit the thread-local values of the request that causes its creation. */
+    @Test
+    void threadsHaveOneOwner() {
+        String creation = "java\\.(lang\\.Thread|util\\.Timer|util\\.concurrent\\.ForkJoinWorkerThread)\\.<init>.*"
+                + "|java\\..*\\.(defaultThreadFactory|defaultForkJoinWorkerThreadFactory|commonPool|parallelStream).*"
+                + "|java\\..*(Executors\\.new|(PoolExecutor|ForkJoinPool)\\.<init>)(?!.*ThreadFactory).*"
+                + "|java\\..*\\.Complet\\w+\\.\\w+Async\\((?!.*Executor).*";
+        assertThat(CLASSES.stream()
+                        .filter(THREADS.negate())
+                        .flatMap(type -> type.getAccessesFromSelf().stream())
+                        .filter(access -> access.getTarget().getFullName().matches(creation))
+                        .map(JavaAccess::getDescription))
+                .isEmpty();
+        noClasses()
+                .that()
+                .resideInAnyPackage(DETERMINISTIC)
+                .should()
+                .dependOnClassesThat(THREADS)
                 .check(CLASSES);
     }
 

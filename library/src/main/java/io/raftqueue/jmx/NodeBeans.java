@@ -3,6 +3,7 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueChanges;
 import java.util.ArrayList;
@@ -63,11 +64,7 @@ public final class NodeBeans implements AutoCloseable {
     private NodeBeans(InternalNode node) {
         this.node = node;
         this.events = new NodeNotifications(node.id(), this::queuesChanged, this::queueFull);
-        this.scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
-            var thread = new Thread(task, "raftqueue-jmx-" + node.id());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.scheduler = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-jmx-" + node.id()));
     }
 
     /** Registers the beans of the node. A failure is logged as a warning, and does not affect the node. */

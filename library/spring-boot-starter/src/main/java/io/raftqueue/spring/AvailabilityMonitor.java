@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -16,7 +17,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * Publishes the liveness and readiness states that the probes report. Only a failed node breaks liveness, because a
@@ -42,9 +42,7 @@ final class AvailabilityMonitor
         this.availability = availability;
         this.health = health;
         this.affectsReadiness = affectsReadiness;
-        var threads = new CustomizableThreadFactory("raftqueue-availability-");
-        threads.setDaemon(true);
-        this.timer = Executors.newSingleThreadScheduledExecutor(threads);
+        this.timer = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-availability-1"));
     }
 
     @Override

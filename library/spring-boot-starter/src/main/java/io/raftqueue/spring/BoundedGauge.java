@@ -1,6 +1,7 @@
 package io.raftqueue.spring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -24,17 +25,13 @@ final class BoundedGauge implements Supplier<Number> {
 
     @Override
     public Number get() {
-        return query().copy()
-                .completeOnTimeout(Double.NaN, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .join();
+        return Futures.getOrElse(query(), TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS), Double.NaN);
     }
 
     private synchronized CompletableFuture<Double> query() {
         if (running == null || running.isDone()) {
             running = CompletableFuture.supplyAsync(query, task -> {
-                var thread = new Thread(task, "raftqueue-gauge");
-                thread.setDaemon(true);
-                thread.start();
+                DaemonThreads.create("raftqueue-gauge", task).start();
             });
         }
         return running;

@@ -8,6 +8,7 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -74,7 +75,6 @@ final class OutboxRelay {
     void start() {
         var started = new Run();
         run = started;
-        started.thread.setDaemon(true);
         started.thread.start();
     }
 
@@ -114,7 +114,7 @@ final class OutboxRelay {
 
     /** The relay from a start to a stop. Only its thread uses the private fields. */
     private final class Run {
-        final Thread thread = new Thread(this::loop, "raftqueue-outbox");
+        final Thread thread = DaemonThreads.create("raftqueue-outbox", this::loop);
         volatile boolean stopping;
         volatile boolean abandoned;
         final Map<String, String> waiting = new ConcurrentHashMap<>();

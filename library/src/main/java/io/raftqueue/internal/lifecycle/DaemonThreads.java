@@ -1,21 +1,91 @@
 package io.raftqueue.internal.lifecycle;
 
+import java.util.Objects;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates daemon threads, so that an unclosed node does not keep the JVM alive. */
+/**
+ * Creates all threads of the library and the starter. They are daemons, so that an unclosed node does not keep the JVM alive.
+ * They inherit no thread-local values, because a thread outlives the request that happened to cause its creation.
+ */
 public final class DaemonThreads {
-    private static final Logger LOG = LoggerFactory.getLogger(DaemonThreads.class);
-
     private DaemonThreads() {}
 
+    /** The base class for threads with state of their own. */
+    public static class Daemon extends Thread {
+        @SuppressWarnings("this-escape") // the setters use no state of a subclass
+        protected Daemon(String name, @Nullable ClassLoader contextClassLoader, Runnable task) {
+            super(null, task, name, 0, false);
+            setDaemon(true);
+            setContextClassLoader(contextClassLoader);
+        }
+    }
+
+    /** Returns an unstarted thread with the caller's context class loader. */
+    public static Thread create(String name, Runnable task) {
+        return new Daemon(name, Thread.currentThread().getContextClassLoader(), task);
+    }
+
+    /** Returns a factory whose threads have the context class loader of this caller, whoever makes a pool grow later. */
     public static ThreadFactory named(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        return task -> new Daemon(name, loader, task);
+    }
+
+    /** Returns a factory of virtual threads, or null before Java 21. Their tasks must set the context class loader. */
+    public static @Nullable ThreadFactory virtual() {
+        try {
+            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+            Class<?> type = Class.forName("java.lang.Thread$Builder");
+            type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
+            return (ThreadFactory) type.getMethod("factory").invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            return null;
+        }
+    }
+
+    /** Like {@link #named}, for a fork-join pool. */
+    public static ForkJoinPool.ForkJoinWorkerThreadFactory forkJoin(String name) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        return pool -> {
+            var worker = withoutInheritance(() -> ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool));
+            worker.setName(name + "-" + worker.getPoolIndex());
+            worker.setContextClassLoader(loader);
+            return worker;
         };
+    }
+
+    /**
+     * Runs foreign code that constructs threads with inheritance on a thread that has nothing to inherit. Waits without
+     * interruption, and rethrows what the code throws.
+     */
+    public static <T> T withoutInheritance(Supplier<T> constructor) {
+        var result = new AtomicReference<T>();
+        var failure = new AtomicReference<Throwable>();
+        var done = new Semaphore(0); // waiting for a future would make a fork-join pool create yet another thread
+        create("raftqueue-new-threads", () -> {
+                    try {
+                        result.set(constructor.get());
+                    } catch (RuntimeException | Error e) {
+                        failure.set(e);
+                    } finally {
+                        done.release();
+                    }
+                })
+                .start();
+        done.acquireUninterruptibly();
+        if (failure.get() instanceof RuntimeException exception) {
+            throw exception;
+        } else if (failure.get() instanceof Error error) {
+            throw error;
+        }
+        return Objects.requireNonNull(result.get());
     }
 
     /**
@@ -23,6 +93,7 @@ public final class DaemonThreads {
      * silently cancel the schedule. A {@link Supervisor} of its thread is notified. Only the first of consecutive failures is logged.
      */
     public static Runnable repeatable(Runnable task) {
+        Logger logger = LoggerFactory.getLogger(DaemonThreads.class); // not static: a short command starts no logging
         return new Runnable() {
             private boolean failed;
 
@@ -40,7 +111,7 @@ public final class DaemonThreads {
 
             private void log(Throwable failure) {
                 try {
-                    LOG.error(
+                    logger.error(
                             "{} failed, and will run again",
                             Thread.currentThread().getName(),
                             failure);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -103,8 +104,7 @@ public final class PeerLink {
         this.address = address;
         this.dialer = new Dialer(transport, address, processId, sockets, tls, data);
         this.whenIdle = whenIdle;
-        thread = new Thread(this::run, "raftqueue-to-" + address);
-        thread.setDaemon(true);
+        thread = DaemonThreads.create("raftqueue-to-" + address, this::run);
     }
 
     public void start(Consumer<Thread> starter) {

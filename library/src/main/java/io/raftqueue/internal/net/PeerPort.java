@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -325,8 +326,7 @@ public final class PeerPort {
     }
 
     private void daemon(Runnable body, String name) {
-        Thread thread = new Thread(body, name);
-        thread.setDaemon(true);
+        Thread thread = DaemonThreads.create(name, body);
         starter.accept(thread);
     }
 

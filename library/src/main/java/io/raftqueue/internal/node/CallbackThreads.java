@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.internal.backend.CallbackCarrier;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -46,12 +47,7 @@ final class CallbackThreads implements Executor {
         this.contextClassLoader = Thread.currentThread().getContextClassLoader();
         this.pool = new ForkJoinPool(
                 Math.max(2, Runtime.getRuntime().availableProcessors()),
-                owner -> {
-                    var worker = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(owner);
-                    worker.setName(name + "-" + worker.getPoolIndex());
-                    worker.setContextClassLoader(contextClassLoader);
-                    return worker;
-                },
+                DaemonThreads.forkJoin(name),
                 supervisor,
                 true);
     }
@@ -144,7 +140,7 @@ final class CallbackThreads implements Executor {
 
     /** Creates an extra thread that exits when no callback is queued. */
     private Thread newExtraThread() {
-        Thread thread = extraThreadFactory.newThread(() -> {
+        return extraThreadFactory.newThread(() -> {
             extraThreads.incrementAndGet();
             try {
                 while (runNext()) {}
@@ -152,8 +148,6 @@ final class CallbackThreads implements Executor {
                 extraThreads.decrementAndGet();
             }
         });
-        thread.setContextClassLoader(contextClassLoader);
-        return thread;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.tls;
 
 import io.raftqueue.Tls;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -78,11 +79,7 @@ public final class NodeTls implements AutoCloseable {
             files = null;
             current = ofApplication(Objects.requireNonNull(tls.context()).get());
         }
-        reloader = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "raftqueue-tls");
-            thread.setDaemon(true);
-            return thread;
-        });
+        reloader = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-tls"));
         long pause = path != null ? FILE_CHECK_SECONDS : CONTEXT_CHECK_SECONDS;
         var unused = reloader.scheduleWithFixedDelay(this::checkForChanges, pause, pause, TimeUnit.SECONDS);
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.spi.InternalNode;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -45,8 +46,7 @@ final class BackupRoute {
             stream.close();
             first.completeExceptionally(rejection);
         });
-        var thread = new Thread(() -> write(stream), "raftqueue-backup");
-        thread.setDaemon(true);
+        var thread = DaemonThreads.create("raftqueue-backup", () -> write(stream));
         try {
             thread.start();
         } catch (OutOfMemoryError e) { // thread creation may succeed on a later attempt

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.tls.NodeTls;
 import io.undertow.connector.ByteBufferPool;
 import io.undertow.connector.PooledByteBuffer;
@@ -53,8 +54,7 @@ final class HttpsPort {
     /** Runs the CPU-intensive handshake tasks, which on an I/O thread would delay all other clients. */
     private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(
             HANDSHAKE_THREADS, HANDSHAKE_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "raftqueue-http-handshake");
-                thread.setDaemon(true);
+                Thread thread = DaemonThreads.create("raftqueue-http-handshake", task);
                 thread.setUncaughtExceptionHandler((failedThread, failure) -> handshakeFailed(failure));
                 return thread;
             });

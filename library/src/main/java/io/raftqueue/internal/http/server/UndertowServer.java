@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.server;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.CsrfFilter;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.undertow.UndertowOptions;
@@ -206,7 +207,7 @@ public record UndertowServer(
                 (AcceptingChannel<?>) worker.createStreamConnectionServer(socketAddress, accept, options);
     }
 
-    private static XnioWorker newWorker() throws IOException {
+    private static XnioWorker newWorker() {
         OptionMap options = OptionMap.builder()
                 .set(Options.WORKER_NAME, "raftqueue-http")
                 .set(Options.WORKER_IO_THREADS, IO_THREADS)
@@ -214,8 +215,12 @@ public record UndertowServer(
                 .set(Options.WORKER_TASK_MAX_THREADS, WORKER_THREADS)
                 .set(Options.THREAD_DAEMON, true)
                 .getMap();
+        // Its I/O threads are constructed here, and they construct the others.
         XnioWorker worker =
-                Xnio.getInstance(UndertowServer.class.getClassLoader()).createWorker(options);
+                DaemonThreads.withoutInheritance(() -> Xnio.getInstance(UndertowServer.class.getClassLoader())
+                        .createWorkerBuilder()
+                        .populateFromOptions(options)
+                        .build());
         unregisterXnio();
         return worker;
     }

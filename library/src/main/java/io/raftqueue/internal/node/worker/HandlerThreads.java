@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -23,7 +24,7 @@ final class HandlerThreads implements AutoCloseable {
     private static final long SPARE_KEEP_ALIVE_MILLIS = 2_000;
     private static final long SURPLUS_KEEP_ALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private static final @Nullable ThreadFactory VIRTUAL_THREADS = virtualThreadFactory();
+    private static final @Nullable ThreadFactory VIRTUAL_THREADS = DaemonThreads.virtual();
 
     /** The application's context class loader, so that handlers load classes as on the application's own threads. */
     private final @Nullable ClassLoader contextClassLoader =
@@ -58,17 +59,6 @@ final class HandlerThreads implements AutoCloseable {
             } finally {
                 idle.decrementAndGet();
             }
-        }
-    }
-
-    private static @Nullable ThreadFactory virtualThreadFactory() {
-        try {
-            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            return (ThreadFactory) Class.forName("java.lang.Thread$Builder")
-                    .getMethod("factory")
-                    .invoke(builder);
-        } catch (ReflectiveOperationException e) {
-            return null; // before Java 21
         }
     }
 

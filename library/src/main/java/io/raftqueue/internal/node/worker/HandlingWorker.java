@@ -11,6 +11,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
 import io.raftqueue.internal.node.worker.Settlements.Command;
@@ -715,7 +716,7 @@ final class HandlingWorker<T> implements Worker {
 
     @Override
     public void join() throws InterruptedException {
-        var shutdownHook = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
+        var shutdownHook = DaemonThreads.create("raftqueue-" + workers.nodeId + "-shutdown", workers.closeNode);
         try {
             Runtime.getRuntime().addShutdownHook(shutdownHook);
         } catch (IllegalStateException e) { // the JVM is already shutting down

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.CallbackCarrier;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -23,7 +24,7 @@ final class ClientThreads implements Executor, AutoCloseable {
 
     private record Callback(Runnable task, Executor here, Executor elsewhere) {}
 
-    private final class RequestThread extends Thread implements CallbackCarrier {
+    private final class RequestThread extends DaemonThreads.Daemon implements CallbackCarrier {
         // Confined to this thread.
         private boolean holds;
         private @Nullable Callback held;
@@ -34,9 +35,8 @@ final class ClientThreads implements Executor, AutoCloseable {
         private boolean runsCallback;
 
         RequestThread(Runnable task, String name, Supervisor supervisor) {
-            super(task, name);
+            super(name, contextClassLoader, task);
             setUncaughtExceptionHandler(supervisor);
-            setDaemon(true);
         }
 
         @Override
@@ -90,6 +90,8 @@ final class ClientThreads implements Executor, AutoCloseable {
         }
     }
 
+    private final @Nullable ClassLoader contextClassLoader =
+            Thread.currentThread().getContextClassLoader();
     private final ExecutorService pool;
 
     /** The thread that is in {@link #close}. */
