@@ -111,22 +111,26 @@ record ListenerMethod(
     }
 
     Worker subscribe() {
+        var results = new ListenerResults(name, queue);
         JobTimer job = timer;
         if (job != null) {
-            return queue.subscribe(options, tick -> JobRuns.run(job.timers(), tick, () -> handle(tick)));
+            return queue.subscribe(options, tick -> JobRuns.run(job.timers(), tick, () -> handle(tick, results)));
         }
         return parameter.batch()
                 ? queue.subscribe(options, batchSize, linger, this::handleBatch)
-                : queue.subscribe(options, this::handle);
+                : queue.subscribe(options, delivery -> handle(delivery, results));
     }
 
-    private void handle(Delivery<?> delivery) throws Exception {
+    private void handle(Delivery<?> delivery, ListenerResults results) throws Exception {
         Observation observation = observations.listener(queue.name(), name, () -> headers(delivery));
+        if (!observation.isNoop()) {
+            WorkerSpan.replace();
+        }
         if (delivery instanceof FailureScope failure) {
             failure.reportFailureIn(observation::openScope);
         }
         observation.<Exception>observeChecked(
-                () -> ListenerResults.store(delivery, invoke(parameter.view().of(delivery))));
+                () -> results.store(delivery, invoke(parameter.view().of(delivery))));
     }
 
     /** The messages of a batch have different traces, so the batch starts its own. */

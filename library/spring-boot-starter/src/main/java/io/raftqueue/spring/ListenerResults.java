@@ -1,42 +1,79 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.CodecException;
 import io.raftqueue.Delivery;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.Settlement;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
-import java.util.Optional;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
-import java.util.concurrent.Future;
-import java.util.stream.Stream;
+import io.raftqueue.internal.settings.QueueSetting;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.ReactiveAdapterRegistry;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Makes the value that a listener returns the result of its message. */
+/** Makes the values that one listener returns the results of their messages. Thread-safe. */
 final class ListenerResults {
-    private ListenerResults() {}
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerResults.class);
+    private static final QueueSetting KEEP_OUTCOMES = QueueSetting.named("keepOutcomes");
 
-    /** @throws IllegalArgumentException if a value of this type stands for work that may not have ended */
-    static void checkType(Class<?> type) {
-        if (Stream.of(Future.class, CompletionStage.class, Flow.Publisher.class)
-                        .anyMatch(deferred -> deferred.isAssignableFrom(type))
-                || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
-            throw new IllegalArgumentException("it returns " + type.getSimpleName()
-                    + ", so a message would be acknowledged before it is handled: wait for the value, and return that");
-        }
+    private final String listener;
+    private final RaftQueue<?> queue;
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    ListenerResults(String listener, RaftQueue<?> queue) {
+        this.listener = listener;
+        this.queue = queue;
     }
 
-    /** Throws if the value cannot be stored, so that the message fails instead of succeeding without its result. */
-    static void store(Delivery<?> delivery, @Nullable Object returned) {
-        Object result = returned instanceof Optional<?> optional ? optional.orElse(null) : returned;
-        if (result != null && !wasGivenUp(delivery)) {
-            checkType(result.getClass()); // the declared type may be Object
+    /** Throws if the value stands for a failure, or if the message would succeed without a result that its queue keeps. */
+    void store(Delivery<?> delivery, @Nullable Object returned) throws Exception {
+        Object result = isSettled(delivery) ? null : ReturnValues.unwrap(returned);
+        if (result == null) {
+            return;
+        }
+        if (ReturnValues.isDeferred(result.getClass())) { // the declared type may be Object
+            delivery.reject(listener + " is invalid: "
+                    + ReturnValues.refusalOf(result.getClass())); // a retry would repeat the work
+            return;
+        }
+        try {
             delivery.setResult(result);
+        } catch (CodecException | MessageTooLargeException e) {
+            if (!discardsResults(e)) {
+                throw e;
+            }
+            if (!warned.getAndSet(true)) {
+                LOG.warn(
+                        "{} has returned a {} that is too large or cannot be encoded: its messages will fail once queue {} keeps outcomes",
+                        listener,
+                        result.getClass().getName(),
+                        queue.name(),
+                        e.getCause());
+            }
         }
     }
 
-    /** A listener that has nacked, released or rejected its message still has to return something. */
-    private static boolean wasGivenUp(Delivery<?> delivery) {
-        LeasedDelivery.Attempt<?> attempt = delivery instanceof LeasedDelivery<?> leased ? leased.lastAttempt() : null;
-        return attempt != null && attempt.settlement().kind() != Settlement.Kind.ACK;
+    /** Asks the cluster, because the local settings may be outdated. */
+    private boolean discardsResults(RuntimeException failure) {
+        try {
+            return KEEP_OUTCOMES.defaultText().equals(queue.settings().get(KEEP_OUTCOMES.name()));
+        } catch (RaftQueueException | UnsupportedOperationException e) {
+            failure.addSuppressed(e);
+            return false;
+        }
+    }
+
+    /** A listener that has settled its message still has to return something. An ack that has failed does not count. */
+    private static boolean isSettled(Delivery<?> delivery) {
+        if (!(delivery instanceof LeasedDelivery<?> leased)) {
+            return false;
+        }
+        LeasedDelivery.Attempt<?> attempt = leased.lastAttempt();
+        return attempt == null
+                ? leased.isSettled()
+                : attempt.settlement().kind() != Settlement.Kind.ACK
+                        || !attempt.done().isCompletedExceptionally();
     }
 }

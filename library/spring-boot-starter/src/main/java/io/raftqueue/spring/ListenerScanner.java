@@ -226,8 +226,9 @@ final class ListenerScanner {
         if (parameter.batch()) {
             requireVoid(
                     found, ": to give each message of a batch a result, take a List<Delivery<T>> and call setResult");
-        } else if (found.method().getReturnType() != void.class) {
-            ListenerResults.checkType(found.method().getReturnType());
+        } else if (ReturnValues.isDeferred(found.method().getReturnType())) {
+            throw new IllegalArgumentException(
+                    ReturnValues.refusalOf(found.method().getReturnType()));
         }
         RaftQueue<?> plain = provider.queue(
                 resolve(annotation.value()), new CodecWithResults<>(codecs.codecFor(parameter.payloadType()), codecs));
@@ -277,6 +278,10 @@ final class ListenerScanner {
     private static void checkSignature(Object bean, Class<?> type, Method method) {
         int modifiers = method.getModifiers();
         require(!Modifier.isStatic(modifiers), "it is static");
+        require(
+                Stream.of(method.getParameterTypes())
+                        .noneMatch(parameter -> parameter.getName().equals("kotlin.coroutines.Continuation")),
+                "it is a suspend function: remove suspend, and wrap its body in runBlocking");
         require(
                 !AopUtils.isCglibProxy(bean) || !(Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers)),
                 "it is private or final, so the bean's proxy cannot delegate it");

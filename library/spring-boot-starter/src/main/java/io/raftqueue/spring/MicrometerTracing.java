@@ -1,15 +1,14 @@
 package io.raftqueue.spring;
 
+import io.micrometer.tracing.CurrentTraceContext;
+import io.micrometer.tracing.Span;
 import io.micrometer.tracing.TraceContext;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.Tracing;
 import io.raftqueue.internal.spi.InternalNode;
-import java.util.HexFormat;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,14 +16,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Gives the application's tracer to the node or client, so that the whole API propagates traces. It starts no spans:
- * those of the template and the listeners come from {@link Observations}.
+ * Gives the application's tracer to the node or client, so that the whole API propagates traces. The spans
+ * of the template and the listeners come from {@link Observations}.
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(name = "io.micrometer.tracing.Tracer")
 class MicrometerTracing {
-    private static final Pattern PARENT = Pattern.compile("[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})");
-
     /** Runs late, because the tracer may itself depend on the provider, through the meter registry. */
     @Bean
     SmartInitializingSingleton raftQueueTracing(
@@ -37,8 +34,8 @@ class MicrometerTracing {
             QueueProvider unique = tracer == null ? null : provider.getIfUnique();
             InternalNode node = unique == null ? null : InternalNode.behind(unique);
             if (tracer != null && propagator != null && node != null) {
-                node.defaultTracing(
-                        new Tracing(headers -> inject(tracer, propagator, headers), headers -> open(tracer, headers)));
+                node.defaultTracing(new Tracing(
+                        headers -> inject(tracer, propagator, headers), headers -> open(tracer, propagator, headers)));
             }
         };
     }
@@ -50,17 +47,22 @@ class MicrometerTracing {
         }
     }
 
-    /** Makes the sender's span current. A propagator could only start a child of it, beside that of the listener. */
-    private static AutoCloseable open(Tracer tracer, Map<String, String> headers) {
-        Matcher parent = PARENT.matcher(headers.getOrDefault("traceparent", ""));
-        if (!parent.lookingAt()) {
-            return () -> {};
-        }
-        return tracer.currentTraceContext()
-                .newScope(tracer.traceContextBuilder()
-                        .traceId(parent.group(1))
-                        .spanId(parent.group(2))
-                        .sampled((HexFormat.fromHexDigits(parent.group(3)) & 1) == 1)
-                        .build());
+    /** A propagator yields the trace state and the baggage only with a new span. */
+    private static AutoCloseable open(Tracer tracer, Propagator propagator, Map<String, String> headers) {
+        Span span = propagator
+                .extract(headers, (carrier, name) -> headers.get(name))
+                .name("process")
+                .kind(Span.Kind.CONSUMER)
+                .remoteServiceName("raftqueue")
+                .start();
+        CurrentTraceContext.Scope scope = tracer.currentTraceContext().newScope(span.context());
+        return WorkerSpan.open(report -> {
+            scope.close();
+            if (report) {
+                span.end();
+            } else {
+                span.abandon();
+            }
+        });
     }
 }

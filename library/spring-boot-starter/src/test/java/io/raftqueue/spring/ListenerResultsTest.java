@@ -4,6 +4,8 @@ import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageOutcome.State;
@@ -16,6 +18,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,6 +43,8 @@ class ListenerResultsTest {
     private static QueueTemplate queues;
 
     record Export(String fileUrl, LocalDate validUntil) {}
+
+    record Discounted(String id, int discount) {}
 
     static class Broken {
         public String getValue() {
@@ -77,6 +82,16 @@ class ListenerResultsTest {
             return EXPORT;
         }
 
+        @QueueListener("discarding")
+        public Object discarding(Delivery<String> job) {
+            return any(job);
+        }
+
+        @QueueListener("evolved")
+        public Discounted evolved(Discounted order) {
+            return order;
+        }
+
         @QueueListener("any")
         public Object any(Delivery<String> job) {
             return switch (job.payload()) {
@@ -84,6 +99,11 @@ class ListenerResultsTest {
                 case "large" -> "x".repeat((1 << 20) + 1);
                 case "broken" -> new Broken();
                 case "future" -> new CompletableFuture<String>();
+                case "callable" -> (Callable<String>) () -> "never computed";
+                case "acknowledged" -> {
+                    job.ack();
+                    yield EXPORT;
+                }
                 case "rejected" -> {
                     job.reject("no such customer");
                     yield EXPORT;
@@ -97,7 +117,7 @@ class ListenerResultsTest {
     static void start() {
         List<String> properties =
                 new ArrayList<>(List.of(TEMPORARY, "spring.jackson.property-naming-strategy=SNAKE_CASE"));
-        for (String queue : List.of("returned", "optional", "batch", "transactional", "any")) {
+        for (String queue : List.of("returned", "optional", "batch", "transactional", "evolved", "any")) {
             properties.add("raftqueue.queues." + queue + ".keep-outcomes=1h");
             properties.add("raftqueue.queues." + queue + ".max-deliveries=1");
         }
@@ -149,6 +169,7 @@ class ListenerResultsTest {
         "any, large, a result in queue any has 1048577 bytes",
         "any, broken, cannot be encoded",
         "any, future, it returns CompletableFuture",
+        "any, callable, acknowledged before it is handled",
         "any, rejected, no such customer",
         "transactional, conflict, the commit failed"
     })
@@ -175,5 +196,33 @@ class ListenerResultsTest {
                 .untilAsserted(() -> assertThat(keys)
                         .map(key -> queue.outcomeByKey(key).result(String.class))
                         .containsExactly("first", "second"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"broken", "large", "acknowledged"})
+    void aValueThatWouldNotBeStoredIsNoFailure(String job) {
+        long before = successes();
+
+        long id = queues.send("discarding", job);
+
+        await().until(() -> successes() == before + 1);
+        await().until(() -> queues.queue("discarding", String.class).find(id) == null);
+    }
+
+    private static long successes() {
+        Timer timer = application
+                .getBean(MeterRegistry.class)
+                .find("raftqueue.listener")
+                .tags("queue", "discarding", "error", "none")
+                .timer();
+        return timer == null ? 0 : timer.count();
+    }
+
+    @Test
+    void aPrimitiveThatAnOlderPayloadLacksHasItsDefault() {
+        MessageOutcome outcome = run("evolved", "{\"id\":\"A-1\"}");
+
+        assertThat(outcome.error()).isNull();
+        assertThat(outcome.result(Discounted.class)).isEqualTo(new Discounted("A-1", 0));
     }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import brave.handler.MutableSpan;
+import brave.handler.SpanHandler;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -184,5 +186,55 @@ class TracingTest {
                 .queue("mails", String.class);
         mails.send("mail");
         assertThat(mails.peek().headers()).containsEntry("baggage", "own=1");
+    }
+
+    @Test
+    @Tag("gate")
+    void aWorkerContinuesTheWholeContextAndEachDeliveryHasOneSpan() throws Exception {
+        BlockingQueue<String> consumerSpans = new LinkedBlockingQueue<>();
+        var reporter = new SpanHandler() {
+            @Override
+            public boolean end(brave.propagation.TraceContext context, MutableSpan span, Cause cause) {
+                if (cause == Cause.FINISHED && span.kind() == brave.Span.Kind.CONSUMER) {
+                    consumerSpans.add(span.name());
+                }
+                return true;
+            }
+        };
+        var application = applications.start(
+                List.of(Invoicing.class, Everything.class),
+                beans -> beans.registerBean(SpanHandler.class, () -> reporter),
+                Applications.TEMPORARY,
+                "management.tracing.baggage.remote-fields=tenant,tracestate"); // Brave keeps only listed fields
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        RaftQueue<String> orders = queues.queue("orders", String.class);
+        orders.send(
+                "A-1",
+                SendOptions.none()
+                        .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01")
+                        .header("tracestate", "vendor=7")
+                        .header("baggage", "tenant=acme"));
+        orders.send("A-2");
+
+        try (Worker worker = orders.subscribe(1, order -> queues.send("invoices", order.payload()))) {
+            BlockingQueue<Message<String>> invoices = application.getBean(Invoicing.class).received;
+            Message<String> traced = invoices.take();
+            assertInTrace(traced);
+            assertThat(traced.headers())
+                    .containsEntry("baggage", "tenant=acme")
+                    .containsEntry("tracestate", "vendor=7");
+            assertThat(invoices.take().headers()).doesNotContainKeys("baggage", "tracestate");
+        }
+        application.close();
+        assertThat(consumerSpans).contains("invoices process").containsOnlyOnce("process");
+    }
+
+    static class Invoicing {
+        final BlockingQueue<Message<String>> received = new LinkedBlockingQueue<>();
+
+        @QueueListener("invoices")
+        void invoice(Message<String> order) {
+            received.add(order);
+        }
     }
 }
