@@ -1,12 +1,16 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.format.DateTimeParseException;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -14,13 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One instance's part in a job whose cron is {@code -}. If no instance has run the job from this one's start to its stop, it
- * records that {@link Period}, so that it is not taken for an outage. An instance that has overlapped with one that runs the job
- * records nothing, because the application may disable the job only in some instances. It creates neither queues nor a timer.
+ * One instance's part in a job whose cron is {@code -}. A {@link Period} in which the job was disabled is recorded, so that it is
+ * not taken for an outage. If no instance has run the job from this one's start to its stop, this one records it. In a rolling
+ * update, the last instance that runs the job does, after it has seen this one's announcement: see {@link DisabledPeers}.
+ * This class creates neither queues nor a timer.
  */
 final class DisabledJob {
     private static final Logger LOG = LoggerFactory.getLogger(DisabledJob.class);
-    private static final Duration RETRY = Duration.ofSeconds(10);
+    private static final Duration FIRST_ANNOUNCEMENT = Duration.ofSeconds(1);
 
     /** The name of the message that holds the period. The timer's holder removes it when its delay is over. */
     private static final String RECORD = "disabled";
@@ -31,10 +36,15 @@ final class DisabledJob {
      * A time in which the job was disabled in all instances.
      *
      * @param timer the id of the timer, which each step replaces
+     * @param to {@link Instant#MAX} if it lasts until an instance runs the job again
      */
     record Period(long timer, Instant from, Instant to) {
         boolean contains(Instant tick) {
             return tick.isAfter(from) && !tick.isAfter(to);
+        }
+
+        Period endedBy(Instant enabledAt) {
+            return to.isAfter(enabledAt) ? new Period(timer, from, enabledAt) : this;
         }
 
         /** Returns the period that was recorded while this timer waited, or null. */
@@ -61,6 +71,7 @@ final class DisabledJob {
     private final RaftQueue<String> timers;
     private final InstantSource clock;
     private final String owner;
+    private final String announcement = DisabledPeers.PREFIX + UUID.randomUUID();
 
     /** @param owner see {@link JobTimer} */
     DisabledJob(RaftQueue<String> timers, InstantSource clock, String owner) {
@@ -72,49 +83,65 @@ final class DisabledJob {
     /** Starts a thread, and returns what ends it. */
     Runnable start() {
         var closed = new CountDownLatch(1);
+        var attempted = new CompletableFuture<Boolean>();
         Instant startedAt = clock.instant();
-        var thread = new Thread(() -> watch(startedAt, closed), "raftqueue-" + timers.name());
-        thread.setDaemon(true);
+        var thread = DaemonThreads.create("raftqueue-" + timers.name(), () -> watch(startedAt, attempted, closed));
         thread.start();
+        // The instance that this one replaces may be stopped as soon as this one is ready.
+        boolean unused = Futures.getOrElse(attempted, FIRST_ANNOUNCEMENT.toNanos(), false);
         return () -> {
             closed.countDown();
             JobTimerThread.finish(thread);
         };
     }
 
-    private void watch(Instant startedAt, CountDownLatch closed) {
+    private void watch(Instant startedAt, CompletableFuture<Boolean> attempted, CountDownLatch closed) {
+        Long unattended = null;
+        boolean announced = false;
         try {
-            while (!tryWatch(startedAt, closed)) {
-                if (closed.await(RETRY.toMillis(), TimeUnit.MILLISECONDS)) {
-                    return;
+            do {
+                try {
+                    if (unattended == null) {
+                        unattended = unattendedTimer();
+                    }
+                    announced |= announce(startedAt);
+                } catch (RuntimeException e) { // such as a token that needs no roles for a job that it never runs
+                    LOG.debug("queue {} cannot record that its job is disabled", timers.name(), e);
                 }
+                attempted.complete(true);
+            } while (!closed.await(JobTimer.RENEWAL.toMillis(), TimeUnit.MILLISECONDS));
+            if (unattended != null && unattended != 0) {
+                record(unattended, startedAt);
             }
-        } catch (InterruptedException e) {
-            LOG.debug("stopped before queue {} was checked", timers.name(), e);
+            if (announced) {
+                timers.cancel(announcement);
+            }
+        } catch (InterruptedException | RuntimeException e) {
+            LOG.debug("stopped before queue {} was updated", timers.name(), e);
         }
     }
 
-    private boolean tryWatch(Instant startedAt, CountDownLatch closed) throws InterruptedException {
-        try {
-            long timer = unattendedTimer();
-            if (timer != 0) {
-                closed.await();
-                record(timer, startedAt);
-            }
-            return true;
-        } catch (RuntimeException e) { // such as a token that needs no roles for a job that it never runs
-            LOG.debug("queue {} cannot record that its job is disabled", timers.name(), e);
+    /** Tells the instances that run the job about this one. Returns false if there are none. */
+    boolean announce(Instant startedAt) {
+        if (JobTimer.announcements(timers).stream().noneMatch(this::isOwn)) {
             return false;
         }
+        timers.send(startedAt.toString(), SendOptions.none().name(announcement).delay(JobTimer.ANNOUNCEMENT));
+        return true;
+    }
+
+    private boolean isOwn(Message<String> message) {
+        return owner.equals(message.headers().getOrDefault(JobTimer.OWNER, owner));
     }
 
     /** Returns the id of this application's timer if no instance announces a schedule, and otherwise 0. */
     long unattendedTimer() {
         MessageStatus<String> timer = timers.find(JobTimer.TIMER);
-        boolean unattended = timer != null
-                && owner.equals(timer.message().headers().getOrDefault(JobTimer.OWNER, owner))
-                && JobTimer.announcements(timers).isEmpty();
-        return timer != null && unattended ? timer.message().id() : 0;
+        return timer != null
+                        && isOwn(timer.message())
+                        && JobTimer.announcements(timers).isEmpty()
+                ? timer.message().id()
+                : 0;
     }
 
     /** Records the time since the start, unless the job has run since this timer was unattended. */
@@ -122,7 +149,8 @@ final class DisabledJob {
         if (unattendedTimer() == timer) {
             Period earlier = Period.find(timers, timer);
             Instant from = earlier != null && earlier.from().isBefore(startedAt) ? earlier.from() : startedAt;
-            new Period(timer, from, clock.instant()).save(timers);
+            Instant now = clock.instant();
+            new Period(timer, from, earlier != null && earlier.to().isAfter(now) ? earlier.to() : now).save(timers);
         }
     }
 }

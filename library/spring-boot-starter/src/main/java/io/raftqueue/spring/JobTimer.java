@@ -48,6 +48,8 @@ final class JobTimer {
     /** How long an announcement counts unless it is renewed. */
     static final Duration ANNOUNCEMENT = Duration.ofSeconds(30);
 
+    static final Duration RENEWAL = ANNOUNCEMENT.dividedBy(3);
+
     static final String TIMER = "timer";
     static final String OWNER = "owner";
 
@@ -68,6 +70,8 @@ final class JobTimer {
     private final String owner;
     private final Instant createdAt;
     private final Set<String> otherOwners = new HashSet<>();
+    private final Set<String> otherSchedules = new HashSet<>();
+    private final DisabledPeers disabledPeers;
     private boolean cursorWasAhead;
     private boolean sawTimer;
 
@@ -79,6 +83,7 @@ final class JobTimer {
         this.createdAt = clock.instant();
         this.runs = provider.queue(queue, TICKS);
         this.timers = provider.queue(queue + QUEUE_SUFFIX, PayloadCodec.string());
+        this.disabledPeers = new DisabledPeers(timers, createdAt);
         this.schedule = schedule;
         this.clock = clock;
     }
@@ -109,17 +114,30 @@ final class JobTimer {
                     timers.name());
         }
         if (!sawTimer) {
-            announcements(timers).forEach(this::checkOwner);
+            announcements(timers).forEach(this::reportDifference);
         }
         sawTimer = true;
+        disabledPeers.update(clock.instant());
     }
 
     private SendOptions named(String name) {
         return SendOptions.none().name(name).header(OWNER, owner);
     }
 
+    /** Ends this instance's schedule. The last instance that a rolling update replaces with disabled ones disables the job. */
     void withdraw() {
         timers.cancel(announcement);
+        Instant now = clock.instant();
+        disabledPeers.update(now);
+        MessageStatus<String> timer =
+                disabledPeers.replaceThisInstance() && announcements(timers).isEmpty() ? timers.find(TIMER) : null;
+        if (timer != null) {
+            new DisabledJob.Period(timer.message().id(), now, Instant.MAX).save(timers);
+            LOG.warn(
+                    "job {} had the schedule {}, and is disabled from now on, because the newer instances have the cron -",
+                    runs.name(),
+                    schedule);
+        }
     }
 
     /** Handles and acknowledges a message of the timer queue. */
@@ -146,7 +164,8 @@ final class JobTimer {
     }
 
     private TimerStep withoutDisabled(TimerStep step, long timer) {
-        DisabledJob.Period disabled = step.ticks().isEmpty() ? null : DisabledJob.Period.find(timers, timer);
+        DisabledJob.Period recorded = step.ticks().isEmpty() ? null : DisabledJob.Period.find(timers, timer);
+        DisabledJob.Period disabled = recorded == null ? null : recorded.endedBy(createdAt);
         if (disabled == null || step.ticks().stream().noneMatch(disabled::contains)) {
             return step;
         }
@@ -171,7 +190,7 @@ final class JobTimer {
     private Collection<Schedule> announced() {
         Map<String, Schedule> schedules = new HashMap<>(Map.of(schedule.toString(), schedule));
         for (Message<String> other : announcements(timers)) {
-            checkOwner(other);
+            reportDifference(other);
             try {
                 schedules.computeIfAbsent(other.payload(), Schedule::parse);
             } catch (IllegalArgumentException e) { // such as a zone that only a newer JDK knows
@@ -183,14 +202,18 @@ final class JobTimer {
 
     /** Returns the announcements that have not lapsed. */
     static List<Message<String>> announcements(RaftQueue<String> timers) {
+        return announcements(timers, INSTANCE);
+    }
+
+    static List<Message<String>> announcements(RaftQueue<String> timers, String prefix) {
         return timers.inspect(Set.of(MessageState.DELAYED), 0, MAX_INSTANCES).stream()
                 .map(MessageStatus::message)
-                .filter(message -> message.name() != null && message.name().startsWith(INSTANCE))
+                .filter(message -> message.name() != null && message.name().startsWith(prefix))
                 .toList();
     }
 
     /** Only warns, because a deployment may also rename the application or the method. */
-    private void checkOwner(Message<String> announced) {
+    private void reportDifference(Message<String> announced) {
         String other = announced.headers().getOrDefault(OWNER, owner);
         if (!other.equals(owner) && otherOwners.add(other)) {
             LOG.warn(
@@ -199,6 +222,14 @@ final class JobTimer {
                     runs.name(),
                     owner,
                     other);
+        } else if (other.equals(owner)
+                && !announced.payload().equals(schedule.toString())
+                && otherSchedules.add(announced.payload())) {
+            LOG.warn(
+                    "job {} has the schedule {} here, and {} in another instance: both apply while both instances run",
+                    runs.name(),
+                    schedule,
+                    announced.payload());
         }
     }
 

@@ -4,6 +4,7 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.ReplicatedNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,6 @@ final class JobTimerThread {
     /** How long ticks are held up if an instance dies with the timer. */
     private static final Duration LEASE = Duration.ofSeconds(5);
 
-    private static final Duration RENEWAL = JobTimer.ANNOUNCEMENT.dividedBy(3);
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final Duration CLOSE = Duration.ofSeconds(2);
 
@@ -41,8 +41,7 @@ final class JobTimerThread {
     JobTimerThread(String name, JobTimer timer) {
         this.name = name;
         this.timer = timer;
-        this.thread = new Thread(this::run, "raftqueue-" + timer.timers().name());
-        thread.setDaemon(true);
+        this.thread = DaemonThreads.create("raftqueue-" + timer.timers().name(), this::run);
     }
 
     void start() {
@@ -98,7 +97,7 @@ final class JobTimerThread {
             try {
                 if (System.nanoTime() - renewAt >= 0) {
                     timer.renew();
-                    renewAt = System.nanoTime() + RENEWAL.toNanos();
+                    renewAt = System.nanoTime() + JobTimer.RENEWAL.toNanos();
                 }
                 if (handleNext(Duration.ofNanos(Math.max(0, renewAt - System.nanoTime()))) && failure != null) {
                     LOG.info("{} is scheduled again", name);

@@ -2,6 +2,7 @@ package io.raftqueue.spring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Worker;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -141,6 +142,7 @@ final class ListenerContainer
     }
 
     private void onReady() {
+        configurer.onReady();
         synchronized (lock) {
             ready = true;
             subscribe();
@@ -179,10 +181,14 @@ final class ListenerContainer
     /** The library's threads are daemons, so an application without a web server would exit after its startup. */
     private static CompletableFuture<Boolean> keepJvmAlive() {
         var stopped = new CompletableFuture<Boolean>();
-        var thread = new Thread(stopped::join, "raftqueue-keep-alive");
+        startNonDaemon("raftqueue-keep-alive", stopped::join);
+        return stopped;
+    }
+
+    private static void startNonDaemon(String name, Runnable task) {
+        Thread thread = DaemonThreads.create(name, task);
         thread.setDaemon(false);
         thread.start();
-        return stopped;
     }
 
     /** Pauses all workers, and then closes each on its own thread, so that they share one drain time. */
@@ -201,7 +207,7 @@ final class ListenerContainer
 
     @GuardedBy("lock")
     private void drain(String name, Runnable close) {
-        draining.add(CompletableFuture.runAsync(close, task -> new Thread(task, "raftqueue-drain-" + name).start()));
+        draining.add(CompletableFuture.runAsync(close, task -> startNonDaemon("raftqueue-drain-" + name, task)));
     }
 
     @Override

@@ -3,22 +3,24 @@ package io.raftqueue.spring;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.context.event.ApplicationFailedEvent;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Applies the {@code raftqueue.queues} settings and the subscriptions of the listeners. The application must start while
@@ -34,12 +42,22 @@ import org.springframework.beans.factory.InitializingBean;
  *
  * <p>What the cluster refuses is retried too, but holds nothing up: it is logged and makes the health indicator report
  * DOWN.
+ *
+ * <p>Each {@link Declaration} is applied once to each cluster. A later difference is only reported, because it comes from an
+ * operator or from another version of the application, and instances that insisted would overwrite each other.
  */
-final class QueueConfigurer implements InitializingBean, DisposableBean {
+final class QueueConfigurer
+        implements InitializingBean, DisposableBean, ApplicationContextAware, ApplicationListener<ApplicationEvent> {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration COMPARISON_INTERVAL = Duration.ofSeconds(5);
+
+    /** Short, because a new cluster forwards nothing until it is configured. Reading the epoch needs no request. */
+    private static final Duration EPOCH_INTERVAL = Duration.ofMillis(250);
 
     private final QueueProvider provider;
+    private final IntSupplier clusterEpoch;
+    private final List<DeclaredSettings> declaredSettings = new ArrayList<>();
     private final Map<String, Change> settings = new HashMap<>();
 
     /** By topic. */
@@ -48,67 +66,99 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     private final List<Runnable> observers = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
 
-    /** An idempotent request to the cluster, so several threads may make it at once. */
+    private volatile @Nullable ApplicationContext context;
+    private volatile boolean ready;
+
+    /** Whether the context has been refreshed, and no later step of the start has failed. A failed refresh has no event. */
+    private volatile boolean started;
+
+    /** The progress of one declaration. Several threads may apply it at once. */
     private final class Change {
-        /** For the health details. */
-        final String name;
+        final Declaration declaration;
 
-        /** For the log. */
-        final String description;
+        /** The queues whose settings come first, because they must apply to the first message that is forwarded. */
+        private final List<String> prerequisites;
 
-        private final Runnable request;
+        /** The epoch of the last cluster that has applied or refused it, or 0. */
+        private volatile int answeredIn;
 
-        /** Whether the cluster has applied or refused it. */
-        volatile boolean answered;
+        /** Whether a part waits for the application to become ready. */
+        volatile boolean partial;
 
         /** Null unless the cluster's last answer was a refusal. */
         volatile @Nullable RuntimeException refusal;
 
-        Change(String name, String description, Runnable request) {
-            this.name = name;
-            this.description = description;
-            this.request = request;
+        volatile @Nullable String difference;
+
+        Change(Declaration declaration, String... prerequisites) {
+            this.declaration = declaration;
+            this.prerequisites = List.of(prerequisites);
+        }
+
+        boolean isAnswered() {
+            return answeredIn == clusterEpoch.getAsInt();
         }
 
         boolean isOutstanding() {
-            return !answered || refusal != null;
+            return !isAnswered() || refusal != null || (partial && ready);
         }
 
         void ensureAnswered() {
-            if (!answered) {
+            if (!isAnswered()) {
                 apply();
             }
         }
 
         void apply() {
+            int epoch = clusterEpoch.getAsInt();
             try {
-                request.run();
+                prerequisites.forEach(QueueConfigurer.this::ensureConfigured);
+                partial = !declaration.apply(ready);
                 refusal = null;
+                difference = null;
             } catch (RuntimeException e) {
                 if (e instanceof RaftQueueException
                         && !(e instanceof NotAllowedException || e instanceof QueueFullException)) {
                     throw e;
                 }
                 if (refusal == null) {
-                    LOG.error("{} was refused, and will be retried: {}", description, e.getMessage());
+                    LOG.error("{} was refused, and will be retried: {}", declaration, e.getMessage());
                 }
                 refusal = e;
             }
-            if (!answered) {
-                answered = true;
+            if (answeredIn != epoch) {
+                answeredIn = epoch;
                 observers.forEach(Runnable::run);
             }
+        }
+
+        /** Logs each difference once. */
+        void compare() {
+            String found = declaration.difference();
+            if (!isAnswered() || Objects.equals(found, difference)) { // the read may have found a new cluster
+                return;
+            }
+            if (found == null) {
+                LOG.info("the cluster agrees with {} again", declaration);
+            } else {
+                LOG.warn(
+                        "{} {}: an operator or another version of the application has changed it. If that was not intended, restart this instance",
+                        declaration,
+                        found);
+            }
+            difference = found;
         }
     }
 
     /** @param queues the values of settings, by queue and by name */
     QueueConfigurer(QueueProvider provider, Map<String, Map<String, String>> queues) {
         this.provider = provider;
+        this.clusterEpoch = InternalNode.behind(provider) instanceof ReplicatedNode node ? node::clusterEpoch : () -> 1;
         queues.forEach((name, values) -> {
             try {
-                var unused = QueueSetting.change(values);
-                RaftQueue<?> queue = provider.queue(name, PayloadCodec.raw());
-                settings.put(name, new Change(name, "raftqueue.queues." + name, () -> configure(queue, values)));
+                var declared = new DeclaredSettings(provider, name, values);
+                declaredSettings.add(declared);
+                settings.put(name, new Change(declared));
             } catch (IllegalArgumentException e) {
                 throw new SetupException(
                         "raftqueue.queues." + name + " is invalid: " + e.getMessage(), "Correct the property.", e);
@@ -117,13 +167,70 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     }
 
     @Override
+    public void setApplicationContext(ApplicationContext owner) {
+        context = owner;
+    }
+
+    @Override
     public void afterPropertiesSet() {
         var unused = applyInBackground(List.copyOf(settings.values()));
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // events of child contexts arrive here too
+    public void onApplicationEvent(ApplicationEvent event) {
+        if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
+            started = true;
+        } else if (event instanceof ApplicationFailedEvent failed && failed.getApplicationContext() == context) {
+            started = false;
+        }
+    }
+
+    /** On an executor, the event of a failure could arrive after {@link #destroy}. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    /** Applies what has waited for the application to become ready. */
+    void onReady() {
+        if (ready) {
+            return;
+        }
+        ready = true;
+        try {
+            allChanges().filter(change -> change.partial).forEach(Change::apply);
+        } catch (RaftQueueException e) {
+            LOG.warn("the listeners start before their filters are applied: {}", e.getMessage());
+        }
+    }
+
+    @Override
     public void destroy() {
         threads.forEach(Thread::interrupt);
+        if (!started) {
+            threads.forEach(JobTimerThread::finish); // a change in flight would overtake its reversal
+            try {
+                declaredSettings.forEach(DeclaredSettings::revert);
+            } catch (RaftQueueException e) {
+                LOG.warn(
+                        "the application has failed to start, and its raftqueue.queues settings stay: {}",
+                        e.getMessage());
+            }
+        }
+    }
+
+    private Stream<Change> allChanges() {
+        return Stream.concat(
+                settings.values().stream(), subscriptions.values().stream().flatMap(List::stream));
+    }
+
+    /** Describes where the cluster differed from the applied declarations at the last comparison. */
+    List<String> differences() {
+        return allChanges()
+                .flatMap(change -> Stream.ofNullable(change.difference).map(text -> change.declaration + " " + text))
+                .sorted()
+                .toList();
     }
 
     /**
@@ -135,7 +242,8 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     void subscribe(List<ListenerSubscription> wanted, Duration timeout) {
         List<Change> changes = new ArrayList<>();
         for (ListenerSubscription each : wanted) {
-            var change = new Change(each.name(), each.toString(), () -> subscribe(each));
+            var declared = new DeclaredSubscription(provider.queue(each.topic(), PayloadCodec.raw()), each);
+            var change = new Change(declared, each.topic(), each.subscription().queue());
             changes.add(change);
             subscriptions
                     .computeIfAbsent(each.topic(), topic -> new CopyOnWriteArrayList<>())
@@ -152,7 +260,7 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
             RuntimeException refusal = change.refusal;
             if (refusal != null) {
                 throw new SetupException(
-                        "The cluster has refused " + change.description + ": " + refusal.getMessage(),
+                        "The cluster has refused " + change.declaration + ": " + refusal.getMessage(),
                         refusal instanceof NotAllowedException
                                 ? "Give the token the role receive for the topic, and send and receive for the queue. Or"
                                         + " let an operator subscribe the queue, and remove the attribute topic."
@@ -160,14 +268,6 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
                         refusal);
             }
         }
-    }
-
-    /** The settings come first, because they must apply to the first message that is forwarded. */
-    private void subscribe(ListenerSubscription wanted) {
-        ensureConfigured(wanted.topic());
-        ensureConfigured(wanted.subscription().queue());
-        provider.queue(wanted.topic(), PayloadCodec.raw()).addSubscription(wanted.subscription());
-        LOG.info("applied {}", wanted);
     }
 
     /** Returns the queues with settings or subscriptions that the cluster has neither applied nor refused yet. */
@@ -179,7 +279,7 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
 
     boolean isPending(String queue) {
         return Stream.concat(Stream.ofNullable(settings.get(queue)), subscriptionsOf(queue).stream())
-                .anyMatch(change -> !change.answered);
+                .anyMatch(change -> !change.isAnswered());
     }
 
     private List<Change> subscriptionsOf(String topic) {
@@ -200,8 +300,8 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     List<String> pendingSubscriptions() {
         return subscriptions.values().stream()
                 .flatMap(List::stream)
-                .filter(change -> !change.answered)
-                .map(change -> change.name)
+                .filter(change -> !change.isAnswered())
+                .map(change -> change.declaration.name())
                 .sorted()
                 .toList();
     }
@@ -211,7 +311,7 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
         changes.forEach(change -> {
             RuntimeException refusal = change.refusal;
             if (refusal != null) {
-                reasons.put(change.name, String.valueOf(refusal.getMessage()));
+                reasons.put(change.declaration.name(), String.valueOf(refusal.getMessage()));
             }
         });
         return reasons;
@@ -239,54 +339,57 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
         }
     }
 
-    private void configure(RaftQueue<?> queue, Map<String, String> values) {
-        String deadLetterQueue = values.get(QueueSetting.DEAD_LETTER_QUEUE.name());
-        if (deadLetterQueue != null && !deadLetterQueue.isEmpty()) {
-            provider.queue(deadLetterQueue, PayloadCodec.raw()).configure(unchanged -> unchanged); // creates it
-        }
-        try {
-            queue.changeSettings(values);
-        } catch (UnsupportedOperationException e) { // an application's own queue, written before 0.4.0
-            queue.configure(SettingValues.changeOfPublic(values));
-        }
-    }
-
     /** Returns a latch that opens after the first attempt. */
     private CountDownLatch applyInBackground(List<Change> changes) {
         var attempted = new CountDownLatch(changes.isEmpty() ? 0 : 1);
         if (!changes.isEmpty()) {
-            var thread = new Thread(() -> applyAll(changes, attempted), "raftqueue-configurer");
+            var thread = DaemonThreads.create("raftqueue-configurer", () -> maintain(changes, attempted));
             threads.add(thread);
-            thread.setDaemon(true);
             thread.start();
         }
         return attempted;
     }
 
-    private void applyAll(List<Change> changes, CountDownLatch attempted) {
+    private void maintain(List<Change> changes, CountDownLatch attempted) {
         boolean warned = false;
+        long comparedAt = System.nanoTime();
         try {
             while (true) {
                 RaftQueueException failure = applyOutstanding(changes);
                 if (failure != null && !warned && !Thread.currentThread().isInterrupted()) {
                     LOG.warn("waiting for the cluster to apply {}: {}", outstanding(changes), failure.getMessage());
-                    warned = true;
                 }
+                warned = failure != null;
                 attempted.countDown();
-                if (outstanding(changes).isEmpty()) {
-                    return;
+                if (failure == null && System.nanoTime() - comparedAt >= COMPARISON_INTERVAL.toNanos()) {
+                    compare(changes);
+                    comparedAt = System.nanoTime();
                 }
-                TimeUnit.MILLISECONDS.sleep(RETRY_INTERVAL.toMillis() / (failure == null ? 1 : 4));
+                boolean refused = failure == null && changes.stream().anyMatch(change -> change.refusal != null);
+                TimeUnit.MILLISECONDS.sleep((refused ? RETRY_INTERVAL : EPOCH_INTERVAL).toMillis());
             }
         } catch (InterruptedException e) {
-            LOG.debug("stopped before {} were applied", outstanding(changes));
+            LOG.debug("stopped with these declarations outstanding: {}", outstanding(changes));
+        }
+    }
+
+    /** These reads also make an idle client notice a new cluster. */
+    private static void compare(List<Change> changes) {
+        try {
+            for (Change change : changes) {
+                if (!change.isOutstanding() && !change.partial) {
+                    change.compare();
+                }
+            }
+        } catch (RuntimeException e) { // an outage has its own reports
+            LOG.debug("the declarations cannot be compared with the cluster", e);
         }
     }
 
     private static List<String> outstanding(List<Change> changes) {
         return changes.stream()
                 .filter(Change::isOutstanding)
-                .map(change -> change.description)
+                .map(change -> change.declaration.toString())
                 .toList();
     }
 

@@ -27,6 +27,7 @@ final class QueueHealth {
     private static final int MAX_NAMED_QUEUES = 10;
 
     private final QueueProvider provider;
+    private final @Nullable InternalNode internal;
     private final QueueConfigurer configurer;
 
     /** Named as the health statuses of Spring Boot. */
@@ -40,6 +41,7 @@ final class QueueHealth {
 
     QueueHealth(QueueProvider provider, QueueConfigurer configurer) {
         this.provider = provider instanceof RaftNode node ? InternalNode.of(node) : provider;
+        this.internal = InternalNode.behind(provider);
         this.configurer = configurer;
     }
 
@@ -65,6 +67,18 @@ final class QueueHealth {
         List<String> pending = configurer.pendingSubscriptions();
         if (!pending.isEmpty()) { // the status stays, or the rolling upgrade that they wait for would wait for them
             details.put("pendingSubscriptions", pending);
+        }
+        List<String> differences = configurer.differences();
+        if (!differences
+                .isEmpty()) { // the status stays, because every rolling update that changes a declaration has some
+            details.put("differences", differences);
+        }
+        List<String> topics = internal == null ? List.of() : internal.topicsWithWorkers();
+        if (!topics.isEmpty()) { // the status stays, because they may be draining a queue that was converted
+            details.put(
+                    "listenersOnTopics",
+                    "the listeners of the topics " + topics
+                            + " get no new messages: give each a queue of its own, and name the topic in its attribute topic");
         }
         return new Report(status, details);
     }
@@ -123,10 +137,12 @@ final class QueueHealth {
                         .limit(MAX_NAMED_QUEUES)
                         .map(queue -> node.largestTenants(queue.name())
                                 .thenApply(largest -> describeRefused(queue.name(), largest))
-                                .completeOnTimeout(List.of(), TENANTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                                 .exceptionally(stopped -> List.of()))
                         .toList();
-        return lookups.stream().flatMap(lookup -> lookup.join().stream()).toList();
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TENANTS_TIMEOUT_MILLIS);
+        return lookups.stream()
+                .flatMap(lookup -> Futures.getOrElse(lookup, deadline - System.nanoTime(), List.of()).stream())
+                .toList();
     }
 
     private static List<String> describeRefused(String queue, List<TenantStats> largest) {

@@ -38,8 +38,9 @@ public @interface QueueListener {
 
     /**
      * The topic to which the queue subscribes at startup; see {@link io.raftqueue.RaftQueue#addSubscription}. The
-     * subscription replaces an earlier one of this queue to this topic, and stays when the application stops or the
-     * attribute is removed. If the cluster refuses it during the startup, that fails. Defaults to none.
+     * subscription replaces an earlier one of this queue to this topic when the application is ready, and only widens that
+     * one before. It stays when the application stops or the attribute is removed.
+     * If the cluster refuses it during the startup, that fails. Defaults to none.
      *
      * @since 0.5.0
      */

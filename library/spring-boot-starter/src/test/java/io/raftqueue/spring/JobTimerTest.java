@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Instances share a job on a real node. The test sets their clocks, and decides who gets the timer when. */
 class JobTimerTest {
@@ -286,6 +288,30 @@ class JobTimerTest {
         step(start("@hourly"), 3_800);
 
         assertThat(sent()).containsExactly(3_600L);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "a rolling update disables the job, 60, 120, true, false",
+        "the disabled instance is the older one, -60, 120, true, true",
+        "both have run side by side for long, 60, 4000, true, true",
+        "the instance with the job crashes, 60, 120, false, true"
+    })
+    void aTickIsMadeUpUnlessTheJobWasReplaced(
+            String scenario, long disabledStart, long stop, boolean graceful, boolean madeUp) throws Exception {
+        JobTimer instance = start("@daily");
+        step(instance, 0);
+        disabled(OWNER).announce(NOON.plusSeconds(disabledStart));
+        now = NOON.plusSeconds(stop);
+        instance.renew();
+        if (graceful) {
+            instance.withdraw();
+        }
+
+        now = NOON.plusSeconds(86_400);
+        step(start("@daily"), 86_400);
+
+        assertThat(sent()).hasSize(madeUp ? 1 : 0);
     }
 
     @Test

@@ -292,6 +292,27 @@ class QueueScheduledTest {
     }
 
     @Test
+    void aJobThatRollingUpdatesDisableAndEnableMakesUpNoTick() throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        TestClock clock = TestClock.of(node);
+        String daily = inTwelveHours(clock);
+        try (var enabled = startOn(node, Plain.class, daily)) {
+            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
+            startOn(node, Plain.class, "job.cron=-");
+        }
+        startOn(node, Plain.class, "job.cron=-").close(); // must not end the disabled period
+        clock.advance(Duration.ofDays(1));
+
+        Instant enabledAt = clock.instant();
+        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
+        awaitTimerAt(node, enabledAt);
+        assertThat(node.queueStats("plain")).isNull();
+
+        clock.advance(Duration.ofDays(1));
+        job.runs.acquire();
+    }
+
+    @Test
     void eachAdvanceOfADayRunsADailyJobOnce() {
         String daily = "job.cron=0 0 "
                 + Instant.now().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";

@@ -205,6 +205,20 @@ class TopicListenerTest {
         void leftover(Message<String> order) {}
     }
 
+    @Test
+    void theHealthDetailsNameATopicThatHasAListener() {
+        HttpAdapter http = applications.closeLater(
+                HttpAdapter.builder(node).address("127.0.0.1:0").start());
+        for (var application : List.of(
+                start(BillingAndLeftovers.class),
+                applications.start(BillingAndLeftovers.class, "raftqueue.servers=" + http.address()))) {
+            await().untilAsserted(() -> assertThat(health(application).details().get("listenersOnTopics"))
+                    .asString()
+                    .contains("[orders]", "a queue of its own"));
+            assertThat(health(application).status()).isEqualTo(QueueHealth.Status.UP);
+        }
+    }
+
     /** The node stands for a cluster in a rolling upgrade, which serves everything but subscriptions. */
     @Test
     void untilTheUpgradeOnlyTheTopicWaits() throws Exception {

@@ -59,6 +59,11 @@ final class ClientNode extends ReplicatedNode {
     }
 
     @Override
+    public int clusterEpoch() {
+        return remote.clusterEpoch();
+    }
+
+    @Override
     protected boolean refusesLeases(ReplicatedQueueStats queue) {
         return false;
     }

@@ -194,6 +194,11 @@ public abstract class ReplicatedNode implements InternalNode {
         return clock;
     }
 
+    /** Returns a positive number that grows when a client follows a restored or recreated cluster. A member never does that. */
+    public int clusterEpoch() {
+        return 1;
+    }
+
     /** See {@link Workers#areIdle}. */
     public boolean areWorkersIdle() {
         return workers.areIdle();

@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +84,32 @@ public record HeaderFilter(List<Term> terms) {
     /** Returns a filter with the terms of both. */
     public HeaderFilter with(List<Term> more) {
         return new HeaderFilter(Stream.concat(terms.stream(), more.stream()).toList());
+    }
+
+    /** Returns the filter that matches exactly the messages that either matches, or null if their terms cannot be merged to one. */
+    public @Nullable HeaderFilter union(HeaderFilter other) {
+        Set<String> stricter = stricterHeaders(other);
+        Set<String> looser = other.stricterHeaders(this);
+        if (stricter.isEmpty() || looser.isEmpty()) {
+            return stricter.isEmpty() ? this : other;
+        }
+        List<Term> all =
+                Stream.concat(terms.stream(), other.terms.stream()).distinct().toList();
+        boolean fits = all.size() <= MAX_TERMS && length(all) <= MAX_LENGTH;
+        return stricter.size() == 1 && stricter.equals(looser) && fits ? new HeaderFilter(all) : null;
+    }
+
+    /** Returns the headers for which this filter may reject a value that the other accepts. */
+    private Set<String> stricterHeaders(HeaderFilter other) {
+        return terms.stream()
+                .map(Term::header)
+                .filter(header -> {
+                    List<Term> accepted = other.terms.stream()
+                            .filter(term -> term.header.equals(header))
+                            .toList();
+                    return accepted.isEmpty() || !terms.containsAll(accepted);
+                })
+                .collect(Collectors.toSet());
     }
 
     public boolean matches(Map<String, String> headers) {

@@ -329,6 +329,11 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         return ClusterEpochs.untag(queueUid, servers.binding.epoch().number());
     }
 
+    /** Returns the number of the current {@link ClusterBinding.Epoch}. */
+    public int clusterEpoch() {
+        return servers.binding.epoch().number();
+    }
+
     /** Returns what the last response said about the cluster. */
     public ServerInfo serverInfo() {
         return servers.info();
