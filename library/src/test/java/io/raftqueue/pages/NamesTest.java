@@ -28,8 +28,12 @@ class NamesTest {
             + "|(?<=^ {8})([A-Z][a-z]\\w+)(?= {2,})");
 
     private static final Pattern CODE_IN_JAVADOC = Pattern.compile("\\{@code\\s+([A-Z]\\w*[a-z]\\w*)}");
-    private static final List<String> THIRD_PARTY_PACKAGES =
-            List.of("org.jgroups.", "org.jgroups.raft.", "org.jgroups.raft.blocks.", "org.jgroups.protocols.raft.");
+    private static final List<String> THIRD_PARTY_PACKAGES = List.of(
+            "org.jgroups.",
+            "org.jgroups.fork.",
+            "org.jgroups.raft.",
+            "org.jgroups.raft.blocks.",
+            "org.jgroups.protocols.raft.");
 
     /** The text of each source file, by the name of its class. */
     private static final Map<String, String> SOURCES = new HashMap<>();
