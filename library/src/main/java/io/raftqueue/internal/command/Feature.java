@@ -53,6 +53,9 @@ public enum Feature {
     /** A client can ask which topics and queues pass messages to a queue. */
     SOURCES(CommandCodec.LEVEL_10),
 
+    /** Every member sends the entries of each tenant of an SQS batch as a command of their own. */
+    SQS_BATCHES_BY_TENANT(CommandCodec.LEVEL_10),
+
     /** A refusal says exactly what is full, and a client decodes the causes of failures. */
     ERROR_CAUSES(CommandCodec.LEVEL_10);
 

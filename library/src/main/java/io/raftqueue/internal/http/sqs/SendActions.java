@@ -2,15 +2,25 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.sqs.MessageEncoder.Encoded;
+import io.raftqueue.internal.text.Causes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code SendMessage} and {@code SendMessageBatch}. Each is one command, which never creates the queue. */
+/** {@code SendMessage} and {@code SendMessageBatch}. Neither creates the queue. */
 final class SendActions {
     private static final int MAX_INVOCATION_ID_LENGTH = 128;
     private static final int MAX_TRACE_LENGTH = 1_024;
@@ -41,16 +51,73 @@ final class SendActions {
             if (valid.isEmpty()) {
                 return CompletableFuture.completedFuture(request.response(batch.result()));
             }
-            var messages = valid.stream().map(entry -> entry.value().message()).toList();
-            return request.respond(request.queues().send(queue.name(), messages, invocationId(request.call())), ids -> {
-                for (int i = 0; i < valid.size(); i++) {
-                    batch.succeed(
-                            valid.get(i).id(),
-                            result(request.latest(queue), valid.get(i).value(), ids.get(i)));
-                }
-                return batch.result();
-            });
+            List<Part> parts = new ArrayList<>();
+            for (List<Batch.Entry<Encoded>> entries : byTenant(request, valid)) {
+                var messages =
+                        entries.stream().map(entry -> entry.value().message()).toList();
+                parts.add(
+                        new Part(entries, request.queues().send(queue.name(), messages, invocationId(request.call()))));
+            }
+            return CompletableFuture.allOf(parts.stream().map(Part::ids).toArray(CompletableFuture<?>[]::new))
+                    .handleAsync(
+                            (done, failure) -> {
+                                Map<String, Long> ids = settle(batch, parts);
+                                if (ids.isEmpty()) { // a caller that ignores the failed entries must still notice a
+                                    // full queue
+                                    throw new CompletionException(Causes.unwrap(failure));
+                                }
+                                for (Batch.Entry<Encoded> entry : valid) {
+                                    Long id = ids.get(entry.id());
+                                    if (id != null) {
+                                        batch.succeed(entry.id(), result(request.latest(queue), entry.value(), id));
+                                    }
+                                }
+                                return request.response(batch.result());
+                            },
+                            request.call()::execute);
         });
+    }
+
+    /** The entries of a batch that one command stores. */
+    private record Part(List<Batch.Entry<Encoded>> entries, CompletableFuture<List<Long>> ids) {}
+
+    /**
+     * The cluster recognizes a retry only if it has the same commands. So a batch is divided whether or not a tenant is full,
+     * but not while the retry could reach an older member.
+     */
+    private static Collection<List<Batch.Entry<Encoded>>> byTenant(
+            SqsRequest request, List<Batch.Entry<Encoded>> entries) {
+        if (!request.queues().supports(Feature.SQS_BATCHES_BY_TENANT)) {
+            return List.of(entries);
+        }
+        return entries.stream()
+                .collect(Collectors.groupingBy(
+                        entry -> Objects.requireNonNullElse(
+                                entry.value().message().message().tenant(), ""),
+                        LinkedHashMap::new,
+                        Collectors.toList()))
+                .values();
+    }
+
+    /** Fails the entries of the refused parts, and returns the message ids of the other entries. */
+    private static Map<String, Long> settle(Batch batch, List<Part> completed) {
+        Map<String, Long> stored = new HashMap<>();
+        for (Part part : completed) {
+            try {
+                List<Long> ids = part.ids().join();
+                for (int i = 0; i < ids.size(); i++) {
+                    stored.put(part.entries().get(i).id(), ids.get(i));
+                }
+            } catch (CompletionException e) {
+                Problem.Details details = Problem.of(Causes.unwrap(e)).error();
+                if (details == null || !SqsError.of(details.problem()).isSenderFault()) {
+                    throw e; // the part may be stored, and only a retry of the request avoids a second copy
+                }
+                SqsException refusal = SqsError.of(details.problem()).exception(details.detail());
+                part.entries().forEach(entry -> batch.fail(entry.id(), refusal));
+            }
+        }
+        return stored;
     }
 
     private static MessageEncoder encoder(SqsRequest request, ReplicatedQueueStats queue, int messages) {
