@@ -207,7 +207,7 @@ public record SendOptions(
 
     /**
      * Returns a copy with the given tenant. The tenants of a queue share its consumers fairly: within the highest
-     * priority, the tenant with the fewest leased messages is served next, and equals take turns. The messages of one
+     * priority, they take turns, and a tenant with more leased messages than others waits longer. The messages of one
      * tenant stay in FIFO order, and those without a tenant count as one tenant. A tenant combines with every other
      * option; keys, names and groups stay queue-wide. It is kept in the header {@code raftqueue.tenant}, so options that
      * copy the headers of a received message have its tenant. Requires all members to run 0.5.0 or later.

@@ -94,6 +94,7 @@ class TenantsTest {
                 "POST /",
                 "{'QueueUrl':'http://localhost/000000000000/" + name + "'," + fields + "}",
                 "X-Amz-Target: AmazonSQS." + action,
+                "amz-sdk-invocation-id: repeated",
                 "Content-Type: application/x-amz-json-1.0");
     }
 
@@ -109,8 +110,15 @@ class TenantsTest {
                 .extracting(TenantStatus::name, TenantStatus::ready, TenantStatus::leased)
                 .containsExactly(tuple("large", 99L, 1L), tuple("small", 1L, 0L));
         assertThat(first.message().tenant()).isEqualTo("large");
+        assertThat(queue.peek())
+                .extracting(Message::tenant)
+                .as("a take ignores leases")
+                .isEqualTo("large");
+        assertThat(queue.lease().payload()).isEqualTo("hello");
+        queue.send("again", of("small"));
+        assertThat(queue.poll()).isEqualTo("flood");
         assertThat(queue.peek()).extracting(Message::tenant).isEqualTo("small");
-        assertThat(queue.poll()).isEqualTo("hello");
+        assertThat(queue.poll()).isEqualTo("again");
     }
 
     @ParameterizedTest(autoCloseArguments = false)
@@ -228,6 +236,28 @@ class TenantsTest {
                 "ReceiveMessage", "'MaxNumberOfMessages':2,'AttributeNames':['All'],'MessageAttributeNames':['All']");
         assertThat(received.findValuesAsText("MessageGroupId")).containsExactly("before", "after");
         assertThat(received.findValues("MessageAttributes")).isEmpty();
+    }
+
+    @Test
+    void aFullTenantFailsOnlyItsEntriesOfAnSqsBatchAndARetryStoresEachOnce() throws IOException {
+        local.changeSettings(Map.of("fairReceives", "true", "tenantMaxMessages", "2"));
+        local.sendAll(List.of("old", "old"), payload -> of("full"));
+        String entries = "'Entries':[{'Id':'a1','MessageBody':'x','MessageGroupId':'a'},"
+                + "{'Id':'full','MessageBody':'x','MessageGroupId':'full'},"
+                + "{'Id':'b','MessageBody':'x','MessageGroupId':'b'},{'Id':'none','MessageBody':'x'},"
+                + "{'Id':'a2','MessageBody':'y','MessageGroupId':'a'}]";
+
+        JsonNode first = sqs("SendMessageBatch", entries);
+        assertThat(first.path("Successful").findValuesAsText("Id")).containsExactly("a1", "b", "none", "a2");
+        assertThat(first.path("Failed").findValuesAsText("Id")).containsExactly("full");
+        assertThat(first.path("Failed").toString()).contains("OverLimit", "tenantMaxMessages");
+
+        local.purgeTenant("full");
+        assertThat(sqs("SendMessageBatch", entries).findValuesAsText("MessageId"))
+                .hasSize(5)
+                .doesNotHaveDuplicates()
+                .containsAll(first.findValuesAsText("MessageId"));
+        assertThat(local.size()).isEqualTo(5);
     }
 
     @Test

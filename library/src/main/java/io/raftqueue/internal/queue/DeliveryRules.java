@@ -133,19 +133,19 @@ final class DeliveryRules {
      * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
      * reach or that have been returned since, and dead-letters those that have no delivery left.
      */
-    private boolean mayDeliver(QueueData queue, boolean trackedOnly) {
+    private boolean mayDeliver(QueueData queue, Fetch fetch) {
         if (queue.setting(Setting.PAUSED) == 1) {
             return false;
         }
         while (true) {
-            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time, trackedOnly);
-            if (!expired && !hasExhaustedHead(queue, trackedOnly)) {
+            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time, fetch);
+            if (!expired && !hasExhaustedHead(queue, fetch)) {
                 return true;
             } else if (removedHeads == MAX_REMOVED_HEADS) {
                 return false;
             }
             removedHeads++;
-            TrackedMessage head = queue.trackedHead(trackedOnly);
+            TrackedMessage head = queue.trackedHead(fetch);
             if (head == null) {
                 expireRange(queue, 1);
             } else if (expired) {
@@ -156,8 +156,8 @@ final class DeliveryRules {
         }
     }
 
-    private static boolean hasExhaustedHead(QueueData queue, boolean trackedOnly) {
-        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead(trackedOnly) : null;
+    private static boolean hasExhaustedHead(QueueData queue, Fetch fetch) {
+        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead(fetch) : null;
         return head != null && isExhausted(queue, head);
     }
 
@@ -180,7 +180,7 @@ final class DeliveryRules {
                 take.maxBytes() > 0 && rules.has(Rule.RECORDS_SIZES) ? queue.tracked.limitTake(take.max()) : take.max(),
                 take.maxBytes(),
                 take.multiRun(),
-                false,
+                Fetch.TAKE,
                 Integer.MAX_VALUE,
                 null,
                 run -> parts.add(queue.take(run, batch)));
@@ -192,7 +192,7 @@ final class DeliveryRules {
         int max = Math.min(lease.max(), freeLeases(queue));
         LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease, time) : null;
         List<List<TrackedMessage>> fetched = new ArrayList<>(1);
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.trackedOnly(), mixesFrom(lease), inRuns, run -> {
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), Fetch.of(lease), mixesFrom(lease), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
             fetched.add(messages);
             if (inRuns == null || inRuns.add(messages)) {
@@ -244,7 +244,7 @@ final class DeliveryRules {
             int max,
             long maxBytes,
             boolean multiRun,
-            boolean trackedOnly,
+            Fetch fetch,
             int mixesCountsFrom,
             @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
@@ -258,12 +258,12 @@ final class DeliveryRules {
         }
         long bytesLeft = maxBytes;
         int deliveries = 0;
-        for (int runs = 0; mayDeliver(queue, trackedOnly) && messagesLeft > 0; runs++) {
+        for (int runs = 0; mayDeliver(queue, fetch) && messagesLeft > 0; runs++) {
             HeadRun run = inRuns == null ? null : inRuns.continuation();
             long room = maxBytes == 0 ? Long.MAX_VALUE : bytesLeft;
             if (run == null || !mayFollow(run, deliveries, mixesFrom, room)) {
                 run = inRuns == null
-                        ? queue.headRun(messagesLeft, bytesLeft, time, trackedOnly)
+                        ? queue.headRun(messagesLeft, bytesLeft, time, fetch)
                         : inRuns.head(messagesLeft, bytesLeft);
             }
             if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesFrom, room))) {

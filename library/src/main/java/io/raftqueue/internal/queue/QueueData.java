@@ -164,17 +164,16 @@ final class QueueData {
         return settings.get(setting);
     }
 
-    /** @param trackedOnly whether to pass over the range, here and in the methods below */
-    private Tenants.@Nullable Turn nextTurn(boolean trackedOnly) {
-        return trackedOnly && !range.isEmpty()
-                ? tracked.nextTurnBefore(range.firstId())
-                : tracked.nextTurn(!range.isEmpty());
+    private Tenants.@Nullable Turn nextTurn(Fetch fetch) {
+        return fetch.trackedOnly() && !range.isEmpty()
+                ? tracked.nextTurnBefore(fetch.kind(), range.firstId())
+                : tracked.nextTurn(fetch.kind(), !range.isEmpty());
     }
 
     /** Returns the next message to deliver if it is tracked; null if it is in the range or none can be delivered. */
     @Nullable
-    TrackedMessage trackedHead(boolean trackedOnly) {
-        return trackedHead(nextTurn(trackedOnly));
+    TrackedMessage trackedHead(Fetch fetch) {
+        return trackedHead(nextTurn(fetch));
     }
 
     private @Nullable TrackedMessage trackedHead(Tenants.@Nullable Turn turn) {
@@ -186,8 +185,8 @@ final class QueueData {
     }
 
     /** Whether the next message to deliver has expired. */
-    boolean hasExpiredHead(long time, boolean trackedOnly) {
-        TrackedMessage head = trackedHead(trackedOnly);
+    boolean hasExpiredHead(long time, Fetch fetch) {
+        TrackedMessage head = trackedHead(fetch);
         long expires = head == null ? range.expires(range.firstId()) : head.expires;
         return expires > 0 && expires <= time;
     }
@@ -330,8 +329,8 @@ final class QueueData {
      *
      * @param maxBytes 0 for no limit. The first message is included whatever its size
      */
-    HeadRun headRun(int wanted, long maxBytes, long time, boolean trackedOnly) {
-        Tenants.Turn turn = nextTurn(trackedOnly);
+    HeadRun headRun(int wanted, long maxBytes, long time, Fetch fetch) {
+        Tenants.Turn turn = nextTurn(fetch);
         if (turn == null) {
             return HeadRun.NONE;
         }
@@ -606,14 +605,15 @@ final class QueueData {
     ReplicatedQueueStats stats() {
         Tenants tenants = tracked.tenants();
         int tenantCount = tenants == null ? 0 : tenants.count();
-        Tenants.Turn turn = nextTurn(false);
+        Tenants.Turn turn = nextTurn(Fetch.LEASE);
         TrackedMessage head = trackedHead(turn);
+        TrackedMessage nextTaken = tenantCount == 0 ? head : trackedHead(Fetch.TAKE); // a peek shows what a poll gets
         return new ReplicatedQueueStats(
                 name,
                 uid,
                 range.count() + tracked.count(StoredState.READY),
                 bytes(),
-                head == null ? range.firstId() : head.id,
+                nextTaken == null ? range.firstId() : nextTaken.id,
                 nextId(),
                 oldestReadySentAt(),
                 counters.taken,
@@ -635,7 +635,7 @@ final class QueueData {
                         rateLimit == null ? 0 : rateLimit.tokens(),
                         tenantCount,
                         turn == null && (!range.isEmpty() || tracked.hasAvailable()),
-                        tenantCount > 0 && (head != null || nextTurn(true) != null)),
+                        tenantCount > 0 && (head != null || nextTurn(Fetch.TRACKED_LEASE) != null)),
                 settings,
                 metadata,
                 redrives.progress(),

@@ -144,6 +144,7 @@ final class Queues {
         onCountChanged();
         recentTakes = recentTakes.withRules(rules);
         bucketBudget.setRules(rules);
+        byName.values().forEach(queue -> queue.tracked.setRules(rules));
     }
 
     long nextUid() {
@@ -429,6 +430,7 @@ final class Queues {
                 throw in.malformed("queue name '" + name + "' not allowed here");
             }
             QueueData queue = QueueDataCodec.read(in, name, queues, interim);
+            queue.tracked.setRules(queues.rules);
             queues.byName.put(name, queue);
             queues.sends.keys.onSettings(queue);
             queues.reindex(queue);
@@ -454,6 +456,7 @@ final class Queues {
             return null;
         }
         QueueData queue = new QueueData(name, nextUid++, idFloor, this);
+        queue.tracked.setRules(rules);
         long created = rules.has(Rule.RECORDS_CREATION) ? Math.max(0, epochMillis) : 0;
         long idSalt = rules.has(Rule.SALTS_MESSAGE_IDS) ? idSalt(creator, created) : 0;
         queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), created, created, idSalt));

@@ -12,13 +12,18 @@ import io.raftqueue.internal.wire.WireReader;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tenants of one queue, and whose turn it is. Within the highest priority, that is the tenant with the fewest leased
- * messages, and among equals the one with the lowest turn number. A tenant gets a new number when its first message
- * arrives, and for each message that it is served. A tenant that has reached a limit is passed over.
+ * The tenants of one queue, and whose turn it is. A tenant gets a new turn number when its first message arrives, and for
+ * each message that it is served. Its wait is the count of turn numbers from its own on. A tenant that has reached a limit
+ * is passed over.
+ *
+ * <p>Within the highest priority, the longest wait is served. For a lease, the wait is divided by 4 if the tenant has one
+ * lease more than the least-leased waiting tenant, and again by 32 for each further lease. A tie goes to the fewer leases.
+ * Before {@link Rule#WEIGHS_LEASES}, only the least-leased tenants are served.
  *
  * <p>The messages without a tenant are the tenant {@link #NONE}. They have no rows here, because most are in the queue's
  * range: the caller says what it has of them.
@@ -37,6 +42,13 @@ final class Tenants {
     private static final long MAX_COUNT = Integer.MAX_VALUE + 1L;
 
     private static final Summary LARGEST = Summary.minimum(0, 1);
+
+    // The binary logarithms of the divisors of a wait.
+    private static final int FIRST_LEASE_SHIFT = 2;
+    private static final int FURTHER_LEASE_SHIFT = 5;
+
+    /** With more extra leases, every wait is divided to 0. It also bounds the lookups for a lease. */
+    private static final int MAX_EXTRA_LEASES = 1 + (Long.SIZE - 1 - FIRST_LEASE_SHIFT) / FURTHER_LEASE_SHIFT;
 
     /** A row of {@link #live}. */
     static final class Counts {
@@ -68,6 +80,14 @@ final class Tenants {
      */
     record Turn(long tenant, int priority, boolean contested) {}
 
+    /** A row of {@link #order}, or the place that {@link #NONE} would have there. */
+    private record Waiting(long rank, long turn, long tenant) {
+        boolean isBefore(Row row) {
+            return rank < row.get(0) || (rank == row.get(0) && turn < row.get(1));
+        }
+    }
+
+    private final BooleanSupplier weighsLeases;
     final TenantNames names = new TenantNames();
     private final TenantBuckets buckets = new TenantBuckets();
 
@@ -95,6 +115,12 @@ final class Tenants {
     private long allMessages;
     private long allLeased;
     private long allDead;
+    private long tenantsWithLeases;
+
+    /** @param weighsLeases whether {@link Rule#WEIGHS_LEASES} holds now */
+    Tenants(BooleanSupplier weighsLeases) {
+        this.weighsLeases = weighsLeases;
+    }
 
     /** @param changes false while a snapshot with these settings is read */
     void configure(Settings settings, boolean changes) {
@@ -141,30 +167,80 @@ final class Tenants {
      * @param leasedInQueue the number of leased messages, with or without a tenant
      */
     @Nullable
-    Turn next(int priorityOfNone, int leasedInQueue) {
+    Turn next(Fetch.Kind kind, int priorityOfNone, int leasedInQueue) {
         Row first = order.first();
         while (first != null && leasedAt(first.get(0)) >= maxLeased) { // so are the later ones of its priority
             first = order.ceiling(rank(priorityAt(first.get(0)) - 1, 0));
         }
         long leasedOfNone = leasedInQueue - allLeased;
         boolean noneWaits = priorityOfNone >= 0 && leasedOfNone < maxLeased && !buckets.isThrottled(NONE);
-        if (first == null) {
+        if (first == null || (noneWaits && priorityOfNone > priorityAt(first.get(0)))) {
             return noneWaits ? new Turn(NONE, priorityOfNone, false) : null;
         }
-        long rank = first.get(0);
-        int priority = priorityAt(rank);
-        boolean noneCompetes = noneWaits && priorityOfNone == priority;
-        if (noneWaits) {
-            long rankOfNone = rank(priorityOfNone, leasedOfNone);
-            if (rankOfNone < rank || (rankOfNone == rank && turnOfNone < first.get(1))) {
-                return new Turn(NONE, priorityOfNone, noneCompetes);
+        int priority = priorityAt(first.get(0));
+        Waiting none = noneWaits && priorityOfNone == priority
+                ? new Waiting(rank(priority, leasedOfNone), turnOfNone, NONE)
+                : null;
+        Waiting leastLeased = earlier(first, none);
+        Row second = first.next();
+        boolean contested = none != null || (second != null && competes(second.get(0), priority));
+        Waiting chosen = contested && weighsLeases.getAsBoolean()
+                ? longestWaiting(kind, leastLeased, none, leasedInQueue)
+                : leastLeased;
+        return new Turn(chosen.tenant(), priority, contested);
+    }
+
+    private boolean competes(long rank, int priority) {
+        return priorityAt(rank) == priority && leasedAt(rank) < maxLeased;
+    }
+
+    private static Waiting earlier(Row row, @Nullable Waiting none) {
+        return none != null && none.isBefore(row) ? none : new Waiting(row.get(0), row.get(1), row.get(2));
+    }
+
+    /** Looks only at the first tenant of each number of leases, because it has waited longer than the others. */
+    private Waiting longestWaiting(Fetch.Kind kind, Waiting leastLeased, @Nullable Waiting none, int leasedInQueue) {
+        Waiting chosen = leastLeased;
+        long longest = waitOf(leastLeased);
+        for (Waiting rival = firstAbove(leastLeased.rank(), none);
+                rival != null && competes(rival.rank(), priorityAt(leastLeased.rank()));
+                rival = firstAbove(rival.rank(), none)) {
+            long wait = waitOf(rival);
+            if (kind != Fetch.Kind.TAKE) {
+                long extra = rival.rank() - leastLeased.rank();
+                if (extra > MAX_EXTRA_LEASES || !leavesHandlers(kind, leasedAt(rival.rank()), extra, leasedInQueue)) {
+                    break;
+                }
+                wait >>= FIRST_LEASE_SHIFT + FURTHER_LEASE_SHIFT * (extra - 1);
+            }
+            if (wait > longest) {
+                chosen = rival;
+                longest = wait;
             }
         }
-        long tenant = first.get(2);
-        Row second = first.next();
-        boolean secondCompetes =
-                second != null && priorityAt(second.get(0)) == priority && leasedAt(second.get(0)) < maxLeased;
-        return new Turn(tenant, priority, noneCompetes || secondCompetes);
+        return chosen;
+    }
+
+    private long waitOf(Waiting tenant) {
+        return lastTurn - tenant.turn() + 1;
+    }
+
+    private @Nullable Waiting firstAbove(long rank, @Nullable Waiting none) {
+        Waiting noneAbove = none != null && none.rank() > rank ? none : null;
+        Row row = order.ceiling(rank + 1);
+        return row == null ? noneAbove : earlier(row, noneAbove);
+    }
+
+    /**
+     * Whether a tenant may go ahead of one with {@code extra} leases fewer. The state does not know the number of handlers,
+     * so it assumes that this lease is for the last one. Several slow tenants could also collect all handlers together, so
+     * they stop once half of the leases are not the first of their tenant.
+     */
+    private boolean leavesHandlers(Fetch.Kind kind, long leased, long extra, int leasedInQueue) {
+        if (extra == 1) {
+            return leased < leasedInQueue || kind == Fetch.Kind.SQS_RECEIVE;
+        }
+        return 2 * (tenantsWithLeases + (leasedInQueue > allLeased ? 1 : 0)) > leasedInQueue;
     }
 
     private static long rank(int priority, long leased) {
@@ -297,6 +373,7 @@ final class Tenants {
         } else if (message != null) {
             int leased = message.state == StoredState.LEASED ? sign : 0;
             counts.messages += sign;
+            tenantsWithLeases += Long.signum(counts.leased + leased) - Long.signum(counts.leased);
             counts.leased += leased;
             counts.delayed += message.state == StoredState.DELAYED ? sign : 0;
             allMessages += sign;
@@ -324,6 +401,9 @@ final class Tenants {
             return;
         }
         if (counts.turn == 0) {
+            if (live.isEmpty() && weighsLeases.getAsBoolean()) {
+                turnOfNone = lastTurn; // the messages without a tenant have waited for nobody so far
+            }
             counts.turn = ++lastTurn;
         }
         long rank = priority < 0 ? -1 : rank(priority, counts.leased);
@@ -364,6 +444,7 @@ final class Tenants {
         order = PackedTable.withSubkey();
         allMessages = 0;
         allLeased = 0;
+        tenantsWithLeases = 0;
     }
 
     /** Returns the {@code limit} tenants with the most dead letters, and those with the most other messages. */

@@ -48,6 +48,8 @@ final class TrackedMessages {
     /** Null until the queue has a tenant, or a limit on their deliveries. */
     private @Nullable Tenants tenants;
 
+    private boolean weighsLeases;
+
     private final int[] counts = new int[STATE_COUNT];
     private int available;
     private int availableWithoutTenant;
@@ -65,6 +67,10 @@ final class TrackedMessages {
         return states.stream().mapToLong(MessageTable::tag).sum();
     }
 
+    void setRules(Rules rules) {
+        weighsLeases = rules.has(Rule.WEIGHS_LEASES);
+    }
+
     NameIndex names() {
         return names;
     }
@@ -76,7 +82,7 @@ final class TrackedMessages {
 
     Tenants useTenants() {
         if (tenants == null) {
-            tenants = new Tenants();
+            tenants = new Tenants(() -> weighsLeases);
         }
         return tenants;
     }
@@ -223,25 +229,25 @@ final class TrackedMessages {
      *
      * @param hasRange whether the queue has untracked messages too
      */
-    Tenants.@Nullable Turn nextTurn(boolean hasRange) {
+    Tenants.@Nullable Turn nextTurn(Fetch.Kind kind, boolean hasRange) {
         int priorityOfNone = Math.max(highestPriorityWithoutTenant(), hasRange ? 0 : -1);
-        return nextTurn(priorityOfNone);
+        return nextTurn(kind, priorityOfNone);
     }
 
-    /** Like {@link #nextTurn(boolean)}, but passes over a range that starts at this id, and what must follow it. */
-    Tenants.@Nullable Turn nextTurnBefore(long rangeId) {
+    /** Like {@link #nextTurn(Fetch.Kind, boolean)}, but passes over a range that starts at this id, and what must follow it. */
+    Tenants.@Nullable Turn nextTurnBefore(Fetch.Kind kind, long rangeId) {
         int priority = highestPriorityWithoutTenant();
         TrackedMessage first = priority == 0 ? live.first(MessageTable.availableWithoutTenantTag(0), 0) : null;
-        return nextTurn(first != null && first.id > rangeId ? -1 : priority);
+        return nextTurn(kind, first != null && first.id > rangeId ? -1 : priority);
     }
 
     private int highestPriorityWithoutTenant() {
         return availableWithoutTenant == 0 ? -1 : live.highestPriorityWithoutTenant();
     }
 
-    private Tenants.@Nullable Turn nextTurn(int priorityOfNone) {
+    private Tenants.@Nullable Turn nextTurn(Fetch.Kind kind, int priorityOfNone) {
         if (tenants != null) {
-            return tenants.next(priorityOfNone, count(StoredState.LEASED));
+            return tenants.next(kind, priorityOfNone, count(StoredState.LEASED));
         }
         return priorityOfNone < 0 ? null : new Tenants.Turn(Tenants.NONE, priorityOfNone, false);
     }

@@ -24,15 +24,19 @@ class HangingTenantTest {
 
     @ParameterizedTest
     @CsvSource({
-        "2, 0, false",
-        "3, 100, false",
-        "8, 100, false",
-        "2, 0, true",
-        "2, 100, true",
-        "4, 0, true",
-        "8, 100, true"
+        "2, 0, false, 1",
+        "2, 0, false, 5",
+        "2, 10, true, 5",
+        "3, 0, true, 5",
+        "3, 100, false, 1",
+        "8, 100, false, 1",
+        "2, 0, true, 1",
+        "2, 100, true, 1",
+        "4, 0, true, 1",
+        "8, 100, true, 1"
     })
-    void theOtherTenantKeepsAHandler(int concurrency, int quickBefore, boolean remote) throws Exception {
+    void theOtherTenantKeepsAHandler(int concurrency, int quickBefore, boolean remote, int goodTenants)
+            throws Exception {
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("127.0.0.1:0").start();
@@ -42,7 +46,10 @@ class HangingTenantTest {
             SendOptions bad = SendOptions.none().tenant("bad");
             queue.sendAll(Collections.nCopies(quickBefore + 1, "quick"), each -> bad);
             queue.sendAll(Collections.nCopies(100, "hangs"), each -> bad);
-            queue.sendAll(Collections.nCopies(GOOD, "good"), SendOptions.none()::tenant);
+            var sent = new AtomicInteger();
+            queue.sendAll(
+                    Collections.nCopies(GOOD, "good"),
+                    each -> SendOptions.none().tenant(each + sent.getAndIncrement() % goodTenants));
             var good = new CountDownLatch(GOOD - concurrency);
             var end = new CountDownLatch(1);
             var hanging = new AtomicInteger();

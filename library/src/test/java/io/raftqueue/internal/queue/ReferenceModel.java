@@ -590,7 +590,10 @@ final class ReferenceModel {
                             .map(message -> new OutgoingMessage(message, -1, -1))
                             .toList());
         } else if (command instanceof Command.Take take) {
-            return take(queue, take);
+            queue.tenants.fetch = Fetch.TAKE;
+            Result result = take(queue, take);
+            queue.tenants.fetch = Fetch.LEASE;
+            return result;
         } else if (command instanceof Command.Purge) {
             return purge(queue);
         } else if (command instanceof PurgeTenant purge) {
@@ -863,9 +866,9 @@ final class ReferenceModel {
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return ackAndSend(queue, ack);
         } else if (command instanceof DeliveryCommand.Lease lease) {
-            queue.tenants.trackedOnly = lease.trackedOnly();
+            queue.tenants.fetch = Fetch.of(lease);
             Result result = lease(queue, lease);
-            queue.tenants.trackedOnly = false;
+            queue.tenants.fetch = Fetch.LEASE;
             return result;
         } else if (command instanceof DeliveryCommand.Ack ack) {
             return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> ack(queue, delivery));

@@ -527,7 +527,10 @@ class StateModelTest {
                     queue.uid,
                     ready.size(),
                     queue.bytes(),
-                    head == null ? queue.firstUntracked() : head.id,
+                    queue.tenants.deliverable(Fetch.TAKE).stream()
+                            .map(next -> next.id)
+                            .findFirst()
+                            .orElse(queue.firstUntracked()),
                     queue.nextId,
                     ready.isEmpty() ? 0 : ready.get(0).content.sentAtMillis(),
                     queue.taken,
@@ -552,7 +555,9 @@ class StateModelTest {
                             queue.tenants.count(),
                             head == null && !available.isEmpty(),
                             queue.tenants.count() > 0
-                                    && !queue.tenants.deliverable(true).isEmpty()),
+                                    && !queue.tenants
+                                            .deliverable(Fetch.TRACKED_LEASE)
+                                            .isEmpty()),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,
                     queue.redrives.progress(),

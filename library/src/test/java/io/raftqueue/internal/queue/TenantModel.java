@@ -29,8 +29,8 @@ final class TenantModel {
     /** Those that had no token when the rate changed. They wait for the next entry. */
     private final Set<String> waitingForNewRate = new HashSet<>();
 
-    /** Set during a lease that passes over the untracked messages, and those that must follow them. */
-    boolean trackedOnly;
+    /** The take or lease that is being applied. */
+    Fetch fetch = Fetch.LEASE;
 
     InjectedBug bug = InjectedBug.NONE;
 
@@ -61,12 +61,16 @@ final class TenantModel {
     /** Call it before the message is stored or requeued. The messages without a tenant are always there. */
     void onArriving(Message message) {
         if (!message.tenant().equals(NONE) && live(message.tenant()) == 0) {
+            if (count() == 0) {
+                turns.put(NONE, lastTurn);
+            }
             turns.put(message.tenant(), ++lastTurn);
         }
     }
 
     /** The tenants that still have leased messages arrive anew. */
     void onQueuePurged() {
+        turns.put(NONE, lastTurn);
         queue.in(state -> state == StoredState.LEASED).stream()
                 .map(Message::tenant)
                 .filter(tenant -> !tenant.equals(NONE))
@@ -119,22 +123,47 @@ final class TenantModel {
 
     /** Returns the available messages within the limits of their tenants. The first is delivered next. */
     List<Message> deliverable() {
-        return deliverable(trackedOnly);
+        return deliverable(fetch);
     }
 
-    List<Message> deliverable(boolean onlyTracked) {
-        long end = onlyTracked ? queue.firstUntracked() : Long.MAX_VALUE;
+    List<Message> deliverable(Fetch by) {
+        long end = by.trackedOnly() ? queue.firstUntracked() : Long.MAX_VALUE;
         Map<String, Long> allowances = new HashMap<>();
         Map<String, Long> leased = new HashMap<>();
-        return queue.ready().stream()
+        List<Message> allowed = queue.ready().stream()
                 .filter(message -> message.id < end
                         || message.priority > 0
                         || !message.tenant().equals(NONE))
                 .filter(message -> allowances.computeIfAbsent(message.tenant(), this::allowance) > 0)
+                .toList();
+        Map<Integer, Long> fewest = new HashMap<>();
+        allowed.forEach(message ->
+                fewest.merge(message.priority, leased.computeIfAbsent(message.tenant(), this::leased), Math::min));
+        List<String> holders = queue.in(state -> state == StoredState.LEASED).stream()
+                .map(Message::tenant)
+                .toList();
+        return allowed.stream()
                 .sorted(Comparator.comparing((Message message) -> -message.priority)
-                        .thenComparing(message -> leased.computeIfAbsent(message.tenant(), this::leased))
+                        .thenComparing(message -> -weighedWait(
+                                by.kind(),
+                                message.tenant(),
+                                leased.get(message.tenant()) - fewest.get(message.priority),
+                                holders))
+                        .thenComparing(message -> leased.get(message.tenant()))
                         .thenComparing(message -> turns.getOrDefault(message.tenant(), 0L)))
                 .toList();
+    }
+
+    /** @param holders the tenant of each leased message */
+    private long weighedWait(Fetch.Kind kind, String tenant, long extraLeases, List<String> holders) {
+        long wait = lastTurn - turns.getOrDefault(tenant, 0L) + 1;
+        if (extraLeases == 0 || kind == Fetch.Kind.TAKE) {
+            return wait;
+        } else if (extraLeases == 1) {
+            return holders.equals(List.of(tenant)) && kind == Fetch.Kind.LEASE ? 0 : wait / 4;
+        }
+        long weighed = (long) (wait / (4 * Math.pow(32, extraLeases - 1.0)));
+        return weighed > 0 && 2 * Set.copyOf(holders).size() > holders.size() ? weighed : 0;
     }
 
     /** Returns how many of these messages may be delivered before the next turn: one, unless the first has no rival. */
