@@ -116,11 +116,35 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
             throw new IllegalStateException(refusal);
         }
         requireTransaction();
+        if (!TransactionSynchronizationManager.getSynchronizations().contains(wakeRelay)) { // once per transaction
+            requireRelayedTable();
+        }
         table.insert(queue, payload, options);
         if (problem != null && problem.stopsRelay()) {
             monitor.messageAffected();
         }
         TransactionSynchronizationManager.registerSynchronization(wakeRelay);
+    }
+
+    private void requireRelayedTable() {
+        OutboxLocation own = table.location();
+        if (isRelayed(own)) {
+            return;
+        }
+        relay.relocate(); // the DataSource may have switched all threads to a new primary
+        if (!isRelayed(own)) {
+            throw new IllegalTransactionStateException(
+                    "sendOnCommit would write to the table " + table.name() + " in "
+                            + own + ", but the relay reads the one in " + table.relayLocation()
+                            + ", so the message would never be sent:"
+                            + " name a shared schema in raftqueue.outbox.table, or define an Outbox bean for a DataSource that routes between databases");
+        }
+    }
+
+    /** A relay that has never reached its table is reported as a {@link #problem} instead. */
+    private boolean isRelayed(OutboxLocation location) {
+        OutboxLocation relayed = table.relayLocation();
+        return relayed == null || relayed.hasSameTable(location);
     }
 
     private void requireTransaction() {

@@ -116,23 +116,30 @@ final class MySqlDialect implements OutboxDialect {
 
     /** InnoDB appends the primary key to every index. */
     @Override
-    public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
-        return !jdbc.queryForList("SELECT index_name FROM information_schema.statistics" + where(table)
-                        + " GROUP BY index_name HAVING MAX(sub_part) IS NULL"
-                        + " AND GROUP_CONCAT(column_name ORDER BY seq_in_index) IN ('queue', 'queue,seq')")
-                .isEmpty();
+    public List<String> indexedColumns(JdbcTemplate jdbc, String table) {
+        return jdbc.query(
+                "SELECT LOWER(GROUP_CONCAT(COALESCE(column_name, '') ORDER BY seq_in_index)) FROM information_schema.statistics"
+                        + where(table) + " GROUP BY index_name HAVING MAX(sub_part) IS NULL",
+                (result, number) -> result.getString(1).replaceFirst(",seq$", ""));
     }
 
     @Override
-    public String addQueueIndex(String table) {
-        return "ALTER TABLE " + table + " ADD INDEX (queue, seq)";
+    public String addIndex(String table, OutboxIndex index) {
+        return "ALTER TABLE " + table
+                + (index == OutboxIndex.TENANTS ? OutboxDialect.addTenantColumn() + " VIRTUAL," : "") + " ADD INDEX ("
+                + index.column + ", seq)";
+    }
+
+    @Override
+    public String locate(String table) {
+        return "SELECT CONCAT(@@hostname, ':', @@port), " + OutboxDialect.schemaOf(table, "DATABASE()");
     }
 
     /** Selects the table in {@code information_schema}. */
     private static String where(String table) {
         int dot = table.indexOf('.');
-        return " WHERE table_schema = " + (dot < 0 ? "DATABASE()" : "'" + table.substring(0, dot) + "'")
-                + " AND table_name = '" + table.substring(dot + 1) + "'";
+        return " WHERE table_schema = " + OutboxDialect.schemaOf(table, "DATABASE()") + " AND table_name = '"
+                + table.substring(dot + 1) + "'";
     }
 
     @Override

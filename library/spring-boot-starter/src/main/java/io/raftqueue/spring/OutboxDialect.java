@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
@@ -67,11 +68,31 @@ interface OutboxDialect {
         return "DELETE FROM " + table + " WHERE seq IN (" + String.join(", ", Collections.nCopies(rows, "?")) + ")";
     }
 
-    /** Whether an index of the table has the rows in the order of {@code queue, seq}. */
-    boolean hasQueueIndex(JdbcTemplate jdbc, String table);
+    /** Returns the columns, in lower case, for which an index has the rows in the order of that column and {@code seq}. */
+    List<String> indexedColumns(JdbcTemplate jdbc, String table);
 
-    /** Returns the statement that adds that index, if possible without blocking the application. */
-    String addQueueIndex(String table);
+    /** Returns the statement that adds an index, if possible without blocking the application. */
+    String addIndex(String table, OutboxIndex index);
+
+    /** Returns how a query names the column of {@link OutboxIndex#TENANTS}. */
+    default String indexedTenant() {
+        return OutboxIndex.TENANTS.column;
+    }
+
+    /** Returns the clause of {@code ALTER TABLE} that adds that column. */
+    static String addTenantColumn() {
+        return " ADD COLUMN " + OutboxIndex.TENANTS.column + " VARCHAR(128) GENERATED ALWAYS AS "
+                + OutboxCandidate.TENANT;
+    }
+
+    /** Returns a query for the server and the schema of an {@link OutboxLocation}. */
+    String locate(String table);
+
+    /** Returns an expression for the schema that the table's name has, or else the given expression. */
+    static String schemaOf(String table, String current) {
+        int dot = table.indexOf('.');
+        return dot < 0 ? current : "'" + table.substring(0, dot) + "'";
+    }
 
     /** Makes the current transaction read in the order of an index, instead of sorting. */
     default void preferIndexOrder(JdbcTemplate jdbc) {}
@@ -130,16 +151,33 @@ interface OutboxDialect {
         }
 
         @Override
-        public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
-            return !jdbc.queryForList("SELECT 1 FROM pg_index WHERE indrelid = '" + table + "'::regclass AND indisvalid"
-                            + " AND pg_get_indexdef(indexrelid, 1, true) = 'queue'"
-                            + " AND pg_get_indexdef(indexrelid, 2, true) = 'seq'")
-                    .isEmpty();
+        public List<String> indexedColumns(JdbcTemplate jdbc, String table) {
+            return jdbc.query(
+                    "SELECT pg_get_indexdef(indexrelid, 1, true) FROM pg_index WHERE indrelid = '" + table
+                            + "'::regclass AND indisvalid AND pg_get_indexdef(indexrelid, 2, true) = 'seq'",
+                    (result, number) -> result.getString(1).contains(OutboxRow.TENANT_PREFIX)
+                            ? OutboxIndex.TENANTS.column
+                            : result.getString(1));
         }
 
         @Override
-        public String addQueueIndex(String table) {
-            return "CREATE INDEX CONCURRENTLY ON " + table + " (queue, seq)";
+        public String addIndex(String table, OutboxIndex index) {
+            return "CREATE INDEX CONCURRENTLY ON " + table + " ("
+                    + (index == OutboxIndex.TENANTS ? indexedTenant() : index.column) + ", seq)";
+        }
+
+        /** An index on an expression needs no column, for which PostgreSQL would rewrite the table. */
+        @Override
+        public String indexedTenant() {
+            return OutboxCandidate.TENANT;
+        }
+
+        /** Different search paths can lead to one table. */
+        @Override
+        public String locate(String table) {
+            return "SELECT 'server started at ' || floor(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,"
+                    + " current_database() || '.' || relnamespace::regnamespace FROM pg_class WHERE oid = '" + table
+                    + "'::regclass";
         }
 
         /** The statistics and the cached plans of an outbox are those of an empty table, which is quickly sorted. */
@@ -161,19 +199,27 @@ interface OutboxDialect {
 
         /** The case in which H2 stores names depends on its settings. */
         @Override
-        public boolean hasQueueIndex(JdbcTemplate jdbc, String table) {
-            return !jdbc.queryForList(
-                            "SELECT 1 FROM INFORMATION_SCHEMA.INDEX_COLUMNS WHERE UPPER(?) IN (UPPER(TABLE_SCHEMA || '.'"
-                                    + " || TABLE_NAME), CASE TABLE_SCHEMA WHEN CURRENT_SCHEMA THEN UPPER(TABLE_NAME) END)"
-                                    + " AND (ORDINAL_POSITION, UPPER(COLUMN_NAME)) IN ((1, 'QUEUE'), (2, 'SEQ'))"
-                                    + " GROUP BY INDEX_NAME HAVING COUNT(*) = 2",
-                            table)
-                    .isEmpty();
+        public List<String> indexedColumns(JdbcTemplate jdbc, String table) {
+            return jdbc.queryForList(
+                    "SELECT MAX(CASE ORDINAL_POSITION WHEN 1 THEN LOWER(COLUMN_NAME) END)"
+                            + " FROM INFORMATION_SCHEMA.INDEX_COLUMNS WHERE UPPER(?) IN (UPPER(TABLE_SCHEMA || '.'"
+                            + " || TABLE_NAME), CASE TABLE_SCHEMA WHEN CURRENT_SCHEMA THEN UPPER(TABLE_NAME) END)"
+                            + " AND (ORDINAL_POSITION = 1 OR ORDINAL_POSITION = 2 AND UPPER(COLUMN_NAME) = 'SEQ')"
+                            + " GROUP BY INDEX_NAME HAVING COUNT(*) = 2",
+                    String.class,
+                    table);
         }
 
         @Override
-        public String addQueueIndex(String table) {
-            return "CREATE INDEX ON " + table + " (queue, seq)";
+        public String addIndex(String table, OutboxIndex index) {
+            return (index == OutboxIndex.TENANTS ? "ALTER TABLE " + table + addTenantColumn() + "; " : "")
+                    + "CREATE INDEX ON " + table + " (" + index.column + ", seq)";
+        }
+
+        @Override
+        public String locate(String table) {
+            return "SELECT COALESCE(DATABASE_PATH(), 'in memory'), CURRENT_CATALOG || '.' || "
+                    + schemaOf(table, "CURRENT_SCHEMA");
         }
     }
 }

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +44,7 @@ final class OutboxRelay {
     /** How long a shutdown waits for the last rows. Any instance sends the rest later. */
     private static final long FLUSH_TIMEOUT_MILLIS = 3_000;
 
+    private static final long LOCATE_TIMEOUT_MILLIS = 3_000;
     private static final long CHECK_MILLIS = 100;
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -93,6 +95,19 @@ final class OutboxRelay {
         wakeUps.release();
     }
 
+    /** Lets the relay look where its table is now. The wait is short, because the caller may hold the pool's last connection. */
+    void relocate() {
+        Run current = run;
+        if (current != null) {
+            CompletableFuture<Boolean> located =
+                    current.located.updateAndGet(last -> last.isDone() ? new CompletableFuture<>() : last);
+            wake();
+            located.copy()
+                    .completeOnTimeout(false, LOCATE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+        }
+    }
+
     /** Never interrupts the thread: an interrupt closes the file of an embedded H2 database. */
     void stop() {
         Run stopped = run;
@@ -118,6 +133,9 @@ final class OutboxRelay {
         volatile boolean stopping;
         volatile boolean abandoned;
         final Map<String, String> waiting = new ConcurrentHashMap<>();
+
+        /** Incomplete while the relay has to look where its table is. */
+        final AtomicReference<CompletableFuture<Boolean>> located = new AtomicReference<>(new CompletableFuture<>());
 
         private final Map<String, Long> skippedSince = new HashMap<>();
         private final RefusedTenants refusedTenants = new RefusedTenants();
@@ -147,6 +165,11 @@ final class OutboxRelay {
             try {
                 if (!monitor.allowsRelay()) {
                     return false;
+                }
+                CompletableFuture<Boolean> request = Objects.requireNonNull(located.get());
+                if (!request.isDone()) {
+                    table.updateRelayLocation();
+                    request.complete(true);
                 }
                 if (clusterUnreachable) { // do not hold a connection and row locks just to wait for the cluster
                     if (stopping) {

@@ -1,5 +1,8 @@
 package io.raftqueue.spring;
 
+import static io.raftqueue.spring.OutboxCandidate.TENANT_KEY;
+import static io.raftqueue.spring.OutboxCandidate.inOrder;
+
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedPayload;
 import java.io.IOException;
@@ -19,10 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -53,7 +55,6 @@ final class OutboxTable {
     private static final String DEFAULT_NAME = "raftqueue_outbox";
     private static final String COLUMNS = "seq, id, queue, order_key, content_type, payload, options";
     private static final String WRITTEN_COLUMNS = "id, queue, order_key, content_type, payload, options";
-    private static final String TENANT_KEY = "SUBSTRING(options, 1, " + OutboxRow.TENANT_KEY_LENGTH + ")";
     private static final int CREATE_ATTEMPTS = 3;
 
     /** The {@code seq} of no row, for trying a statement. */
@@ -67,9 +68,11 @@ final class OutboxTable {
     private final JdbcTemplate jdbc;
     private final Manager manager;
     private final Duration idleTimeout;
-    private final AtomicBoolean warnedOfIndex = new AtomicBoolean();
+    private final OutboxShares shares = new OutboxShares(this);
+    private final Set<OutboxIndex> advised = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Database database;
-    private volatile boolean indexed;
+    private volatile Set<String> indexedColumns = Set.of();
+    private volatile @Nullable OutboxLocation relayLocation;
 
     /** The queue after which the next search by queue begins, so that the queues take turns. */
     private volatile String lastServed = "";
@@ -118,7 +121,7 @@ final class OutboxTable {
         return known;
     }
 
-    private OutboxDialect dialect() {
+    OutboxDialect dialect() {
         return Objects.requireNonNull(database().dialect());
     }
 
@@ -187,19 +190,48 @@ final class OutboxTable {
         runInTransaction(() -> {
             lock(List.of(NO_ROW));
             jdbc.update(dialect().delete(name, 1), NO_ROW);
-            findIndex();
+            findIndexes();
+            relayLocation = location();
         });
     }
 
-    /** The index is only advised: adding it waits for the application's transactions, and may block them meanwhile. */
-    private void findIndex() {
-        indexed = dialect().hasQueueIndex(jdbc, name);
-        if (!indexed && !warnedOfIndex.getAndSet(true)) {
+    /** Returns where the current transaction finds the table. */
+    OutboxLocation location() {
+        String url = jdbc.execute((ConnectionCallback<String>)
+                connection -> connection.getMetaData().getURL());
+        return Objects.requireNonNull(jdbc.queryForObject(
+                dialect().locate(name),
+                (result, number) -> new OutboxLocation(url, result.getString(1), result.getString(2))));
+    }
+
+    /** Returns where the relay has last found the table, or null. */
+    @Nullable
+    OutboxLocation relayLocation() {
+        return relayLocation;
+    }
+
+    /** Call it on the relay's thread, because a {@link DataSource} may route by the state of a thread. */
+    void updateRelayLocation() {
+        runInTransaction(() -> relayLocation = location());
+    }
+
+    void findIndexes() {
+        indexedColumns = Set.copyOf(dialect().indexedColumns(jdbc, name));
+        advise(OutboxIndex.QUEUES);
+    }
+
+    boolean has(OutboxIndex index) {
+        return indexedColumns.contains(index.column);
+    }
+
+    /** An index is only advised: adding it waits for the application's transactions, and may block them meanwhile. */
+    void advise(OutboxIndex index) {
+        if (!has(index) && advised.add(index)) {
             LOG.warn(
-                    "The outbox table {} has no index on its queues, so the rows of a full queue slow down those of all"
-                            + " others. Run {}. That needs no restart.",
+                    "The outbox table {} {}. Run {}. That needs no restart.",
                     name,
-                    dialect().addQueueIndex(name));
+                    index.absence,
+                    dialect().addIndex(name, index));
         }
     }
 
@@ -341,40 +373,30 @@ final class OutboxTable {
 
     /**
      * Locks up to {@code limit} rows that no other relay holds and that can be sent now, and returns those of each queue
-     * in order. It looks only at the start of the table or of each queue, so its cost does not grow with a backlog, except
-     * with that of a refused tenant, which no index leads past.
+     * in order. A backlog gets only {@linkplain OutboxShares its share}. The cost does not grow with a backlog, except
+     * with that of a refused tenant.
      */
     List<OutboxRow> claim(int limit, Set<String> excludedQueues, RefusedTenants refused) {
-        if (!excludedQueues.isEmpty() && !indexed) {
-            findIndex();
+        if (!excludedQueues.isEmpty() && !has(OutboxIndex.QUEUES)) {
+            findIndexes();
         }
-        boolean byQueue = !excludedQueues.isEmpty() && indexed;
-        if (byQueue) {
-            dialect().preferIndexOrder(jdbc);
-        }
+        boolean byQueue = !excludedQueues.isEmpty() && has(OutboxIndex.QUEUES);
+        dialect().preferIndexOrder(jdbc);
         var search = new Search(limit, excludedQueues, refused);
         int refusedKeys = search.skipped();
-        while (search.skipped() - refusedKeys < MAX_SKIPPED) {
-            List<Candidate> candidates = byQueue ? search.nextQueues() : search.oldest();
+        for (boolean first = true; search.skipped() - refusedKeys < MAX_SKIPPED; first = false) {
+            List<OutboxCandidate> oldest = byQueue ? search.nextQueues() : search.oldest();
+            List<OutboxCandidate> candidates = oldest;
+            if (first && search.foundBacklog) {
+                candidates = shares.share(oldest, limit, byQueue, search::accepts);
+            }
             List<OutboxRow> rows = lockInOrder(search.withoutSkippedPredecessors(candidates));
             if (!rows.isEmpty() || candidates.isEmpty()) {
                 return rows;
             }
-            candidates.forEach(search::skip);
+            oldest.stream().filter(candidates::contains).forEach(search::skip);
         }
         return List.of();
-    }
-
-    /** A row must not overtake an earlier one with which it shares either key. */
-    private record Candidate(
-            long seq,
-            String queue,
-            @Nullable String orderKey,
-            @Nullable String tenantKey) {
-        List<String> keys() {
-            return Stream.concat(Stream.ofNullable(orderKey), Stream.ofNullable(tenantKey))
-                    .toList();
-        }
     }
 
     /**
@@ -389,6 +411,9 @@ final class OutboxTable {
         private final Set<String> takenKeys = new HashSet<>();
         private final Set<Long> takenRows = new HashSet<>();
 
+        /** Whether the last statement has reached its limit among rows that could be sent. */
+        boolean foundBacklog;
+
         Search(int limit, Set<String> excludedQueues, RefusedTenants refused) {
             this.limit = limit;
             this.excludedQueues = excludedQueues;
@@ -396,12 +421,19 @@ final class OutboxTable {
             this.skippedTenants = new HashSet<>(refused.tenantKeys());
         }
 
+        boolean accepts(OutboxCandidate candidate) {
+            return !excludedQueues.contains(candidate.queue())
+                    && !(candidate.tenantKey() == null
+                            ? queuesOfNoTenant.contains(candidate.queue())
+                            : skippedTenants.contains(candidate.tenantKey()));
+        }
+
         int skipped() {
             return skippedTenants.size() + takenKeys.size() + takenRows.size();
         }
 
         /** Leaves out this row from now on, and the others with one of its keys. */
-        void skip(Candidate candidate) {
+        void skip(OutboxCandidate candidate) {
             if (candidate.orderKey() != null) {
                 takenKeys.add(candidate.orderKey());
             }
@@ -414,13 +446,13 @@ final class OutboxTable {
         }
 
         /** A skipped tenant may have an earlier row in a candidate's group, and a skipped group one of its tenant. */
-        List<Candidate> withoutSkippedPredecessors(List<Candidate> candidates) {
+        List<OutboxCandidate> withoutSkippedPredecessors(List<OutboxCandidate> candidates) {
             Map<String, Long> firstSkipped = new HashMap<>();
             if (!skippedTenants.isEmpty() || !queuesOfNoTenant.isEmpty()) {
-                findFirstSkipped("order_key", Candidate::orderKey, candidates, firstSkipped);
+                findFirstSkipped("order_key", OutboxCandidate::orderKey, candidates, firstSkipped);
             }
             if (!takenKeys.isEmpty()) {
-                findFirstSkipped(TENANT_KEY, Candidate::tenantKey, candidates, firstSkipped);
+                findFirstSkipped(TENANT_KEY, OutboxCandidate::tenantKey, candidates, firstSkipped);
             }
             return inOrder(
                     candidates,
@@ -428,39 +460,15 @@ final class OutboxTable {
                             .allMatch(key -> candidate.seq() < firstSkipped.getOrDefault(key, Long.MAX_VALUE)));
         }
 
-        private void findFirstSkipped(
-                String column,
-                Function<Candidate, @Nullable String> keyOf,
-                List<Candidate> candidates,
-                Map<String, Long> firstSkipped) {
-            Set<String> keys = new HashSet<>();
-            candidates.forEach(
-                    candidate -> Stream.ofNullable(keyOf.apply(candidate)).forEach(keys::add));
-            if (keys.isEmpty()) {
-                return;
-            }
-            List<Long> seqs = candidates.stream().map(Candidate::seq).toList();
-            Set<String> queues = candidates.stream().map(Candidate::queue).collect(Collectors.toSet());
-            jdbc.query(
-                            "SELECT " + column + ", MIN(seq) FROM " + name + " WHERE error IS NULL AND queue IN "
-                                    + placeholders(queues) + " AND seq < ? AND " + column + " IN " + placeholders(keys)
-                                    + " AND seq NOT IN " + placeholders(seqs) + " GROUP BY " + column,
-                            (result, number) -> Map.entry(result.getString(1), result.getLong(2)),
-                            Stream.of(queues, List.of(Collections.max(seqs)), keys, seqs)
-                                    .flatMap(Collection::stream)
-                                    .toArray())
-                    .forEach(first -> firstSkipped.put(first.getKey(), first.getValue()));
-        }
-
         /** Reads every older row of an excluded queue. */
-        List<Candidate> oldest() {
+        List<OutboxCandidate> oldest() {
             return select(noneOf("queue", excludedQueues), excludedQueues, "seq");
         }
 
         /** Reads at most {@code limit} rows of each excluded queue. */
-        List<Candidate> nextQueues() {
+        List<OutboxCandidate> nextQueues() {
             String start = lastServed;
-            List<Candidate> found = after(start);
+            List<OutboxCandidate> found = after(start);
             if (found.isEmpty() && !start.isEmpty()) {
                 found = after("");
             }
@@ -468,11 +476,11 @@ final class OutboxTable {
             return found;
         }
 
-        private List<Candidate> after(String start) {
+        private List<OutboxCandidate> after(String start) {
             String queue = start;
             while (true) {
-                List<Candidate> page = select(" AND queue > ?", Set.of(queue), "queue, seq");
-                List<Candidate> found = page.stream()
+                List<OutboxCandidate> page = select(" AND queue > ?", Set.of(queue), "queue, seq");
+                List<OutboxCandidate> found = page.stream()
                         .filter(candidate -> !excludedQueues.contains(candidate.queue()))
                         .toList();
                 if (!found.isEmpty() || page.size() < limit) {
@@ -482,25 +490,59 @@ final class OutboxTable {
             }
         }
 
-        private List<Candidate> select(String condition, Set<String> parameters, String order) {
+        private List<OutboxCandidate> select(String condition, Set<String> parameters, String order) {
             String withTenant = queuesOfNoTenant.isEmpty()
                     ? ""
                     : " AND (queue NOT IN " + placeholders(queuesOfNoTenant) + " OR options LIKE ?)";
             Set<String> pattern = queuesOfNoTenant.isEmpty() ? Set.of() : Set.of(OutboxRow.TENANT_PREFIX + "%");
-            return jdbc.query(
-                    "SELECT seq, queue, order_key, " + TENANT_KEY + " FROM " + name + " WHERE error IS NULL" + condition
-                            + noneOf("order_key", takenKeys) + noneOf("seq", takenRows)
-                            + noneOf(TENANT_KEY, skippedTenants) + withTenant + " ORDER BY " + order + " LIMIT "
-                            + limit,
-                    (result, number) -> new Candidate(
-                            result.getLong(1),
-                            result.getString(2),
-                            result.getString(3),
-                            OutboxRow.tenantKey(result.getString(4))),
+            List<OutboxCandidate> found = OutboxTable.this.select(
+                    condition
+                            + noneOf("order_key", takenKeys)
+                            + noneOf("seq", takenRows)
+                            + noneOf(TENANT_KEY, skippedTenants)
+                            + withTenant,
                     Stream.of(parameters, takenKeys, takenRows, skippedTenants, queuesOfNoTenant, pattern)
                             .flatMap(Set::stream)
-                            .toArray());
+                            .toList(),
+                    order,
+                    limit);
+            foundBacklog = found.size() == limit && accepts(found.get(limit - 1));
+            return found;
         }
+    }
+
+    /** Returns rows that are not parked, without locking them. Each condition begins with {@code AND}. */
+    List<OutboxCandidate> select(String conditions, Collection<?> parameters, String order, int limit) {
+        return jdbc.query(
+                "SELECT " + OutboxCandidate.COLUMNS + " FROM " + name + " WHERE error IS NULL" + conditions
+                        + " ORDER BY " + order + " LIMIT " + limit,
+                OutboxCandidate::read,
+                parameters.toArray());
+    }
+
+    /** For each key of the candidates, records the first row with that key that is not among them and may precede one. */
+    void findFirstSkipped(
+            String column,
+            Function<OutboxCandidate, @Nullable String> keyOf,
+            List<OutboxCandidate> candidates,
+            Map<String, Long> firstSkipped) {
+        Set<String> keys = new HashSet<>();
+        candidates.forEach(
+                candidate -> Stream.ofNullable(keyOf.apply(candidate)).forEach(keys::add));
+        if (keys.isEmpty()) {
+            return;
+        }
+        List<Long> seqs = candidates.stream().map(OutboxCandidate::seq).toList();
+        Set<String> queues = candidates.stream().map(OutboxCandidate::queue).collect(Collectors.toSet());
+        jdbc.query(
+                        "SELECT " + column + ", MIN(seq) FROM " + name + " WHERE error IS NULL AND queue IN "
+                                + placeholders(queues) + " AND seq < ? AND " + column + " IN " + placeholders(keys)
+                                + " AND seq NOT IN " + placeholders(seqs) + " GROUP BY " + column,
+                        (result, number) -> Map.entry(result.getString(1), result.getLong(2)),
+                        Stream.of(queues, List.of(Collections.max(seqs)), keys, seqs)
+                                .flatMap(Collection::stream)
+                                .toArray())
+                .forEach(first -> firstSkipped.put(first.getKey(), first.getValue()));
     }
 
     private static String noneOf(String column, Set<?> values) {
@@ -510,10 +552,10 @@ final class OutboxTable {
     }
 
     /** Locks the first row of each key before its followers, so that relays do not split a group or tenant among them. */
-    private List<OutboxRow> lockInOrder(List<Candidate> candidates) {
+    private List<OutboxRow> lockInOrder(List<OutboxCandidate> candidates) {
         Set<String> seen = new HashSet<>();
         Set<Long> heads = new LinkedHashSet<>();
-        for (Candidate candidate : candidates) {
+        for (OutboxCandidate candidate : candidates) {
             if (Collections.disjoint(seen, candidate.keys())) {
                 heads.add(candidate.seq());
             }
@@ -522,27 +564,13 @@ final class OutboxTable {
         Map<Long, OutboxRow> locked = lock(List.copyOf(heads));
         locked.putAll(lock(
                 inOrder(candidates, each -> locked.containsKey(each.seq()) || !heads.contains(each.seq())).stream()
-                        .map(Candidate::seq)
+                        .map(OutboxCandidate::seq)
                         .filter(seq -> !heads.contains(seq))
                         .toList()));
         // Another relay can hold a follower that was the head before an earlier row was committed.
         return inOrder(candidates, each -> locked.containsKey(each.seq())).stream()
                 .map(each -> Objects.requireNonNull(locked.get(each.seq())))
                 .toList();
-    }
-
-    /** Returns the available candidates that do not follow one that must wait. */
-    private static List<Candidate> inOrder(List<Candidate> candidates, Predicate<Candidate> available) {
-        Set<String> waiting = new HashSet<>();
-        List<Candidate> found = new ArrayList<>();
-        for (Candidate candidate : candidates) {
-            if (available.test(candidate) && Collections.disjoint(waiting, candidate.keys())) {
-                found.add(candidate);
-            } else {
-                waiting.addAll(candidate.keys());
-            }
-        }
-        return found;
     }
 
     private Map<Long, OutboxRow> lock(List<Long> seqs) {
@@ -568,7 +596,7 @@ final class OutboxTable {
         jdbc.update("UPDATE " + name + " SET error = ? WHERE seq = ?", error.replace('\0', ' '), row.seq());
     }
 
-    private static String placeholders(Collection<?> values) {
+    static String placeholders(Collection<?> values) {
         return "(" + String.join(", ", Collections.nCopies(values.size(), "?")) + ")";
     }
 

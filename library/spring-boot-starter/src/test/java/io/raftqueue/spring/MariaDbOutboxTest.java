@@ -2,10 +2,12 @@ package io.raftqueue.spring;
 
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.spring.MySqlServer.Product;
+import java.io.IOException;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** MariaDB through its own driver. The overrides put a short selection into the gate. */
 class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
@@ -67,6 +69,28 @@ class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
     @Override
     void aClaimDoesNotReadTheBacklogOfAnyQueue() {
         super.aClaimDoesNotReadTheBacklogOfAnyQueue();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aTransactionThatIsRoutedAwayFromTheRelayIsRefused() {
+        super.aTransactionThatIsRoutedAwayFromTheRelayIsRefused();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void otherQueuesAndTenantsPassAFlood() throws IOException {
+        super.otherQueuesAndTenantsPassAFlood();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("gate")
+    @Override
+    void sharedBatchesKeepEveryOrderBesideAReleasedStarter(boolean indexed) throws Exception {
+        super.sharedBatchesKeepEveryOrderBesideAReleasedStarter(indexed);
     }
 
     /** The statements recreate the table that the release created and filled on MariaDB. */

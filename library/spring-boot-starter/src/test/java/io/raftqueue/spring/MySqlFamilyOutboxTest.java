@@ -70,6 +70,12 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     }
 
     @Override
+    String otherDatabase() {
+        server.admin().batchUpdate("DROP DATABASE IF EXISTS other", "CREATE DATABASE other");
+        return server.url(driver, "test").replace("/test?", "/other?");
+    }
+
+    @Override
     String sleep() {
         return "SELECT SLEEP(20)";
     }
@@ -344,9 +350,9 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
         table.insert("Orders", PAYLOAD, NONE.key("other queue"));
         try (Connection frozen = hold("id = 'held'")) {
             table.inTransaction(() -> {
-                assertThat(table.claim(10, Set.of("orders")))
-                        .extracting(OutboxRow::queue)
-                        .containsExactly("Orders");
+                List<OutboxRow> ofOtherQueue = table.claim(10, Set.of("orders"));
+                assertThat(ofOtherQueue).extracting(OutboxRow::queue).containsExactly("Orders");
+                table.delete(ofOtherQueue);
                 for (String group : List.of("E", "e ", "é")) {
                     List<OutboxRow> claimed = table.claim(1, Set.of());
                     assertThat(claimed.get(0).sendOptions().group()).isEqualTo(group);

@@ -36,6 +36,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -63,6 +64,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -96,6 +99,16 @@ class OutboxTest {
     /** Returns the URL of an empty database. */
     String emptyDatabase() {
         return "jdbc:h2:mem:" + UUID.randomUUID();
+    }
+
+    /** Returns the URL of a second empty database or schema. */
+    String otherDatabase() {
+        return emptyDatabase() + ";DB_CLOSE_DELAY=-1";
+    }
+
+    /** Returns how many rows a large backlog has. */
+    int floodRows() {
+        return 2_500;
     }
 
     /** Creates the table as a release did, without rows. */
@@ -482,6 +495,82 @@ class OutboxTest {
                 .hasMessageContainingAll("Oracle", "Outbox bean");
         assertThat(health(application)).startsWith("UP").contains("Oracle");
     }
+
+    @Test
+    void aTransactionThatIsRoutedAwayFromTheRelayIsRefused() {
+        String url = dataSource.getJdbcUrl();
+        var alias = new DriverManagerDataSource(url.replace("127.0.0.1", "localhost"));
+        var other = new DriverManagerDataSource(otherDatabase());
+        var otherTable = new OutboxTable(other, "raftqueue_outbox", Duration.ofMinutes(1));
+        otherTable.prepare(true);
+        var route = new ThreadLocal<String>();
+        var primary = new AtomicReference<>("main");
+        var routing = new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+                boolean writes = TransactionSynchronizationManager.isActualTransactionActive()
+                        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+                return writes ? Objects.requireNonNullElse(route.get(), primary.get()) : "replica";
+            }
+        };
+        routing.setTargetDataSources(Map.of("main", dataSource, "alias", alias, "other", other, "replica", other));
+        routing.afterPropertiesSet();
+        var lazy = new LazyConnectionDataSourceProxy(routing);
+        transactions = new TransactionTemplate(new JdbcTransactionManager(lazy));
+        QueueTemplate queues = applications
+                .start(List.of(StarterOnly.class), context -> {
+                    context.getBeanFactory().registerSingleton("dataSource", lazy);
+                    context.getBeanFactory().registerSingleton("manager", transactions.getTransactionManager());
+                    context.getBeanFactory().registerSingleton("node", node);
+                })
+                .getBean(QueueTemplate.class);
+
+        for (String same : List.of("main", "alias")) {
+            route.set(same);
+            commit(() -> queues.sendOnCommit("orders", same));
+        }
+        route.set("other");
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "lost")))
+                .isInstanceOf(IllegalTransactionStateException.class)
+                .hasMessageContainingAll("never be sent", "Outbox bean");
+        assertThat(otherTable.count(false)).isZero();
+        awaitRelayed();
+
+        primary.set("other");
+        commit(() -> queues.sendOnCommit("orders", "failed over"));
+        await().untilAsserted(() -> assertThat(payloads("orders")).containsExactly("main", "alias", "failed over"));
+    }
+
+    /** The table gains its indexes one by one. With the first, it is the table of the current script. */
+    @Test
+    void otherQueuesAndTenantsPassAFlood() throws IOException {
+        createReleasedTable();
+        recordLog();
+        var relay = SteppedRelay.current(dataSource, "raftqueue_outbox", Math.min(100, floodRows() / 250));
+        relay.insert("orders", NONE.key("flood").tenant("large"));
+        relay.multiplyTo(floodRows());
+
+        for (String index : List.of("queues", "tenants", "groups", "")) {
+            int forTenant = index.equals("queues") || index.equals("tenants") ? 30 : 3;
+            assertThat(relay.batchesFor("mails", NONE)).as(index).isLessThanOrEqualTo(3);
+            assertThat(relay.batchesFor("reports", NONE.tenant("large")))
+                    .as(index)
+                    .isLessThanOrEqualTo(3);
+            for (SendOptions options : List.of(NONE.tenant("small").group("g"), NONE)) {
+                assertThat(relay.batchesFor("orders", options)).as(index).isLessThanOrEqualTo(forTenant);
+            }
+            if (!index.isEmpty()) {
+                assertThat(warnings()).containsOnlyOnce("index on its " + index);
+                jdbc.execute(warnings().replaceFirst("(?s).*index on its " + index + ".*? Run (.*?)\\. That.*", "$1"));
+                IntStream.range(0, 20).forEach(untilNoticed -> relay.batch(rows -> true));
+            }
+        }
+        assertThat(rows("id = 'flood'")).isPositive();
+        assertIndexesLeadPastTheFlood(relay);
+    }
+
+    /** Only a server counts the rows that it reads. */
+    void assertIndexesLeadPastTheFlood(SteppedRelay relay) {}
 
     @Test
     void innerTransactionsDecideOnTheirOwnMessages() {

@@ -40,6 +40,12 @@ class PostgresOutboxTest extends ServerOutboxTest {
     }
 
     @Override
+    String otherDatabase() {
+        admin().execute("DROP SCHEMA IF EXISTS other CASCADE; CREATE SCHEMA other");
+        return postgres.url() + "&currentSchema=other";
+    }
+
+    @Override
     String sleep() {
         return "SELECT pg_sleep(20)";
     }
@@ -52,7 +58,7 @@ class PostgresOutboxTest extends ServerOutboxTest {
     @Override
     long rowsRead() {
         return jdbc.queryForObject(
-                "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'raftqueue_outbox'",
+                "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relid = 'raftqueue_outbox'::regclass",
                 Long.class);
     }
 
@@ -151,6 +157,8 @@ class PostgresOutboxTest extends ServerOutboxTest {
 
     @Override
     String emptyDatabase() {
+        // CREATE INDEX CONCURRENTLY would wait for the sleeping statement of an earlier test.
+        admin().execute("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'");
         admin().execute("DROP TABLE IF EXISTS raftqueue_outbox");
         return postgres.url();
     }

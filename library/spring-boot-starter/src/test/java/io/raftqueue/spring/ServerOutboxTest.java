@@ -4,17 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -184,6 +192,82 @@ abstract class ServerOutboxTest extends OutboxTest {
                 });
             }
         }
+    }
+
+    @Override
+    int floodRows() {
+        return 100_000;
+    }
+
+    @Override
+    void assertIndexesLeadPastTheFlood(SteppedRelay relay) {
+        relay.insert("orders", NONE.key("last").tenant("small").group("g"));
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.tryRelaying();
+        table.inTransaction(() -> {
+            long before = rowsRead();
+            List<OutboxRow> claimed = new ArrayList<>(table.claim(100, Set.of()));
+            claimed.addAll(table.claim(100, Set.of()));
+            assertThat(claimed).extracting(OutboxRow::id).contains("last");
+            assertThat(rowsRead() - before).as("rows read").isLessThan(2_000);
+            return true;
+        });
+    }
+
+    /** Two current relays and a released one claim while another holds its batch, and some of their sends fail. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void sharedBatchesKeepEveryOrderBesideAReleasedStarter(boolean indexed) throws Exception {
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.prepare(true);
+        if (indexed) {
+            jdbc.execute(table.dialect().addIndex(table.name(), OutboxIndex.TENANTS));
+        }
+        List<SteppedRelay> relays = List.of(
+                SteppedRelay.current(dataSource, table.name(), 6),
+                SteppedRelay.current(dataSource, table.name(), 6),
+                SteppedRelay.released(dataSource, table.name(), 3));
+        var random = new Random(1);
+        int count = 600;
+        Map<String, List<String>> orders = new HashMap<>();
+        commit(() -> {
+            for (int i = 0; i < count; i++) {
+                String queue = random.nextInt(20) == 0 ? "mails" : "orders";
+                int tenant = i < 450 ? 0 : random.nextInt(12);
+                SendOptions options =
+                        tenant == 1 ? NONE.key("k" + i) : NONE.key("k" + i).tenant("t" + tenant);
+                options = switch (random.nextInt(4)) {
+                    case 0 -> options.group("g" + (i / 150 + random.nextInt(3)));
+                    case 1 -> options.name("n" + (i / 150 + random.nextInt(3)));
+                    default -> options;
+                };
+                relays.get(i % 3).insert(queue, options);
+                for (String key : new String[] {options.tenant(), options.group(), options.name()}) {
+                    if (key != null) {
+                        orders.computeIfAbsent(queue + key, none -> new ArrayList<>())
+                                .add(options.key());
+                    }
+                }
+            }
+        });
+
+        List<String> sent = new ArrayList<>();
+        Predicate<List<OutboxRow>> send = rows -> random.nextInt(5) > 0
+                && sent.addAll(rows.stream().map(OutboxRow::id).toList());
+        for (int round = 0; sent.size() < count && round < count; round++) {
+            SteppedRelay rival = relays.get((round + 1 + random.nextInt(2)) % 3);
+            boolean overlaps = round > 70 && random.nextBoolean(); // at first, only sharing lets a row pass
+            relays.get(round % 3).batch(rows -> {
+                if (overlaps) {
+                    elsewhere(() -> rival.batch(send));
+                }
+                return send.test(rows);
+            });
+        }
+
+        assertThat(sent).hasSize(count).doesNotHaveDuplicates();
+        orders.forEach((key, order) ->
+                assertThat(sent.stream().filter(order::contains)).as(key).isEqualTo(order));
     }
 
     /** Runs work outside this thread's transaction. */
