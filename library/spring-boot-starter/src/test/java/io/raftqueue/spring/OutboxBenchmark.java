@@ -19,7 +19,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Measures what shared batches cost, against the released claim of the oldest rows, in a backlog of one tenant. */
 @Tag("benchmark")
-final class OutboxRateTest {
+final class OutboxBenchmark {
     private static final int BATCHES_PER_SAMPLE = 40;
 
     @TempDir
