@@ -429,17 +429,18 @@ final class AtomicSend {
         return outcome;
     }
 
-    /** A named message that the topic still holds is replaced too. It keeps no send from the subscribers, who will never get it. */
+    /** A named message that the topic still holds is replaced too, if a subscriber gets the new one. It keeps no send from the subscribers, who will never get it. */
     private SendOutcome forward(QueueData topic, Publication publication, OutgoingMessage item, int position) {
         boolean named = item.scheduling().isNamed() && queues.rules().has(Rule.NAMES_THROUGH_TOPICS);
-        SendOutcome own =
-                named ? takeName(topic, item) : new SendOutcome(topic.nextId(), SendOutcome.Kind.STORED, 0, 0);
         List<SendOutcome> ofSubscribers = new ArrayList<>();
         for (Route route : publication.routes) {
             if (route.delivers(position)) {
                 ofSubscribers.add(append(Objects.requireNonNull(queues.find(route.queue())), item, position, true));
             }
         }
+        SendOutcome own = named && (!ofSubscribers.isEmpty() || wantsToKeep(item))
+                ? takeName(topic, item)
+                : new SendOutcome(topic.nextId(), SendOutcome.Kind.STORED, 0, 0);
         OutcomeRules.onForwarded(topic, item.message());
         long id = topic.nextId();
         topic.skipIds(1);

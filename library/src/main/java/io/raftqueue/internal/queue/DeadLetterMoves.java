@@ -140,6 +140,7 @@ public final class DeadLetterMoves {
             if (!to.hasCapacityFor(1, message.bytes)) {
                 break;
             }
+            OutcomeRules.recordKey(to, item.content(), to.nextId(), batch.queues.rules());
             to.addMoved(item.content(), message.priority, batch.slot + i, batch);
             OutcomeRules.removeMoved(queue, message.id, to, queue, batch);
         }

@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredOutcome;
@@ -55,8 +56,11 @@ final class OutcomeRules {
         if (entry != null) {
             return describe(queue, id, entry.kind(), entry.body(), targetOf(entry, queue, queues), entry.targetId());
         }
-        boolean purged = queue.purges.stream().anyMatch(purge -> purge.holds(id));
-        return new StoredOutcome(id, purged ? OutcomeKind.CANCELLED : OutcomeKind.UNKNOWN);
+        return new StoredOutcome(id, isBeingPurged(queue, id) ? OutcomeKind.CANCELLED : OutcomeKind.UNKNOWN);
+    }
+
+    private static boolean isBeingPurged(QueueData queue, long id) {
+        return queue.purges.stream().anyMatch(purge -> purge.holds(id));
     }
 
     /** Returns 0 for an unknown key. The deduplication table may have one that the outcomes never had, or have forgotten. */
@@ -71,6 +75,30 @@ final class OutcomeRules {
         OutcomeTable outcomes = queue.keptOutcomes();
         if (outcomes != null && message.key() != null && rules.has(Rule.KEEPS_OUTCOME_KEYS)) {
             outcomes.keys().put(message.key(), id);
+        }
+    }
+
+    /**
+     * Like {@link #recordKey}, before a redrive adds a message to the target. The key stays with another message that it finds
+     * there, whose sender would otherwise get the outcome of an old job.
+     */
+    static void recordRedrivenKey(QueueData source, Rewritten message, QueueData target, BatchContext batch) {
+        OutcomeTable outcomes = target.keptOutcomes();
+        String key = message.content().key();
+        if (outcomes == null || key == null) {
+            return;
+        }
+        long found = findId(target, key, batch.queues, batch.time);
+        OutcomeTable.Entry ended = outcomes.find(found);
+        boolean known = ended != null
+                || target.tracked.find(found) != null
+                || target.range().has(found)
+                || isBeingPurged(target, found);
+        boolean same = ended == null
+                ? target.uid() == source.uid() && found == message.id()
+                : ended.target() == source.uid() && ended.targetId() == message.id();
+        if (!known || same) {
+            recordKey(target, message.content(), target.nextId(), batch.queues.rules());
         }
     }
 

@@ -213,6 +213,11 @@ final class QueueData {
 
     /** Adds a message. No waiting message may have its name. */
     void add(SendingCommand.OutgoingMessage sending, long time, Rules rules) {
+        OutcomeRules.recordKey(this, sending.message(), nextId(), rules);
+        store(sending, time, rules);
+    }
+
+    private void store(SendingCommand.OutgoingMessage sending, long time, Rules rules) {
         MessageBody message = sending.message();
         Scheduling scheduling = sending.scheduling();
         long delay = sending.delayMillis();
@@ -223,7 +228,6 @@ final class QueueData {
         boolean limited = setting(Setting.MAX_BYTES) > 0;
         long expires = ttl == 0 ? 0 : time + ttl;
         long tenant = tracked.tenantOf(message, rules);
-        OutcomeRules.recordKey(this, message, nextId(), rules);
         if (scheduling.priority() == 0
                 && tenant == Tenants.NONE
                 && !scheduling.isNamed()
@@ -247,11 +251,11 @@ final class QueueData {
         tracked.add(trackedMessage);
     }
 
-    /** Adds a message that leaves another queue. It is ready, has no name, and has a priority only outside a group. */
+    /** Adds a message that leaves another queue. It is ready, has no name, and has a priority only outside a group. The caller records its key. */
     void addMoved(MessageBody message, int priority, int slot, BatchContext batch) {
         var scheduling = new Scheduling(message.group() == null ? priority : 0, Scheduling.OnName.UNNAMED, false);
         batch.runs.stored(uid, nextBody(), 1, slot);
-        add(new SendingCommand.OutgoingMessage(message, 0, -1, scheduling), batch.time, batch.queues.rules());
+        store(new SendingCommand.OutgoingMessage(message, 0, -1, scheduling), batch.time, batch.queues.rules());
     }
 
     void countRefused(long messages) {

@@ -79,6 +79,7 @@ final class RedriveRules {
             return false;
         }
         batch.queues.touched.add(target);
+        OutcomeRules.recordRedrivenKey(source, message, target, batch);
         target.addMoved(message.content(), message.content().priority(), slot, batch);
         OutcomeRules.removeMoved(source, message.id(), target, owner, batch);
         return true;

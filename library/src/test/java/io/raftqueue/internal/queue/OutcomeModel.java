@@ -89,6 +89,18 @@ final class OutcomeModel {
         }
     }
 
+    /** Call it before the message is added. Its key stays with another message that it finds here. */
+    void onRedriven(Rewritten item, ModelQueue source, long deduplicatedId) {
+        long found = keys.getOrDefault(item.content().key(), deduplicatedId);
+        Ending ending = endings.get(found);
+        boolean another = ending == null
+                ? queue.messages.containsKey(found) && (source != queue || found != item.id())
+                : !ending.forgotten && (ending.target != source || ending.targetId != item.id());
+        if (!another) {
+            onSent(item.content(), queue.nextId);
+        }
+    }
+
     void onConfigured() {
         if (keepMillis() == 0) {
             keys.clear();

@@ -750,7 +750,8 @@ final class ReferenceModel {
                 return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
             }
             int priority = item.content().group() == null ? item.content().priority() : 0;
-            add(
+            target.outcomes.onRedriven(item, queue, keyedId(target, item.content()));
+            addWithoutKey(
                     target,
                     new OutgoingMessage(
                             item.content(), 0, -1, new Scheduling(priority, Scheduling.OnName.UNNAMED, false)));
@@ -1087,8 +1088,18 @@ final class ReferenceModel {
     }
 
     private long add(ModelQueue queue, OutgoingMessage sending) {
+        queue.outcomes.onSent(sending.message(), queue.nextId);
+        return addWithoutKey(queue, sending);
+    }
+
+    /** Returns the id of the send that the key of this message would duplicate, or 0. */
+    private long keyedId(ModelQueue queue, MessageBody message) {
+        Keyed sent = keys.get(queue.uid + " " + message.key());
+        return sent == null || sent.isExpired(time) ? 0 : sent.id();
+    }
+
+    private long addWithoutKey(ModelQueue queue, OutgoingMessage sending) {
         long id = queue.nextId++;
-        queue.outcomes.onSent(sending.message(), id);
         Message message = new Message(id, sending.message(), queue.uid, queue.nextBody++);
         boolean grouped = sending.message().group() != null;
         long delay = delay(queue, sending);
@@ -1325,14 +1336,18 @@ final class ReferenceModel {
     }
 
     private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
-        SendOutcome own = resolveName(queue, sending, acked);
         if (queue.topic.exists()) {
             List<SendOutcome> copies = new ArrayList<>();
             queue.topic.publish(
                     sending.message(), dropped, name -> copies.add(store(queues.get(name), sending, acked)));
             queue.outcomes.keys.remove(sending.message().key());
-            return TopicModel.outcome(queue.nextId++, own, copies);
-        } else if (own.kind() == SendOutcome.Kind.KEPT) {
+            SendOutcome held = copies.isEmpty() && sending.scheduling().onName() != Scheduling.OnName.KEEP
+                    ? new SendOutcome(queue.nextId, SendOutcome.Kind.STORED, 0, 0)
+                    : resolveName(queue, sending, acked);
+            return TopicModel.outcome(queue.nextId++, held, copies);
+        }
+        SendOutcome own = resolveName(queue, sending, acked);
+        if (own.kind() == SendOutcome.Kind.KEPT) {
             queue.outcomes.onSent(sending.message(), own.id());
         } else {
             add(queue, sending);
