@@ -14,7 +14,7 @@ package io.raftqueue;
 public record SendResult(long id, Status status, long replacedId, long leasedId) {
     /** Whether a message was stored. */
     public enum Status {
-        /** It was stored. */
+        /** It was stored, or a topic has accepted it, even if no subscriber matched or had room for it. */
         STORED,
         /** It was stored, and the waiting message with its name was removed. */
         REPLACED,
@@ -27,7 +27,7 @@ public record SendResult(long id, Status status, long replacedId, long leasedId)
         DUPLICATE
     }
 
-    /** Returns whether this send added a message to the queue. */
+    /** Returns whether this send added a message to the queue, or published it to a topic. */
     public boolean stored() {
         return status == Status.STORED || status == Status.REPLACED;
     }

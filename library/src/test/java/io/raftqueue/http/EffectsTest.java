@@ -383,6 +383,31 @@ class EffectsTest {
     }
 
     @Test
+    void aGroupThatSkipsTheDelayOfASubscriberWarnsWithoutItsName() throws IOException {
+        Place topic = new Place(Kind.TOPIC, node).with("delay", "1h");
+        assertThat(topic.send(NONE.group("g").delay(Duration.ZERO)).logged()).isEmpty();
+
+        assertThat(List.of(
+                        topic.send(NONE.group("g")).logged(),
+                        topic.request("POST /messages:batch", "{\"messages\":[{\"payload\":1,\"group\":\"g\"}]}")))
+                .allSatisfy(
+                        warning -> assertThat(warning).contains("ready at once").doesNotContain(topic.holder.name()));
+        assertThat(topic.stats().delayed()).isZero();
+    }
+
+    @Test
+    void aResponseSaysThatNotAllOfItsWarningsFit() throws IOException {
+        String sends = Stream.generate(() -> new Place(Kind.PLAIN, node).with("delay", "1h"))
+                .limit(20)
+                .map(place -> "{\"queue\":\"" + place.name + "\",\"payload\":1,\"group\":\"g\"}")
+                .collect(Collectors.joining(",", "{\"sends\":[", "]}"));
+
+        assertThat(RawHttp.once(http.address(), "POST /messages", sends).header("Queue-Warning"))
+                .hasSizeLessThan(1_600)
+                .endsWith("to confirm that; further warnings are omitted");
+    }
+
+    @Test
     void aQueueThatChangesItsKindWarnsOfItsEarlierSettings() {
         for (QueueProvider provider : List.of(node, client)) {
             Place topic = new Place(Kind.PLAIN, provider).with("paused", "true");

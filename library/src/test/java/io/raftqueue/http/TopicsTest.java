@@ -331,6 +331,27 @@ class TopicsTest {
         }
     }
 
+    @Test
+    void aClientThatMayNotReadTheDeadLetterQueueGetsItsOtherWarnings(@TempDir Path directory) throws IOException {
+        Path file = Files.createFile(directory.resolve("access.txt"));
+        String token = token(file, "owner", "admin " + name + "; send " + emails);
+        orders.addSubscription(Subscription.of(billing));
+        local(emails).send("creates it");
+        try (HttpAdapter secured = HttpAdapter.builder(node)
+                        .address("localhost:0")
+                        .access(file)
+                        .start();
+                RaftQueueClient owner = RaftQueueClient.builder()
+                        .to(secured.address())
+                        .token(token)
+                        .open();
+                var log = new LoggedLines("io.raftqueue.internal.node")) {
+            local(owner, name).changeSettings(Map.of("deadLetterQueue", emails));
+
+            assertThat(log.drain()).anyMatch(line -> line.contains(name + " is a topic"));
+        }
+    }
+
     private static String token(Path file, String client, String grants) throws IOException {
         String[] lines = grants.split("; ", -1);
         String token = AccessFile.addToken(file, client, List.of(lines[0].split(" ", -1)));
@@ -441,6 +462,10 @@ class TopicsTest {
             assertThat(InternalNode.behind(provider).topicsWithWorkers()).containsExactly(name);
             await().untilAsserted(() ->
                     assertThat(get("/overview").path("troubles").toString()).contains("topic-consumed", billing));
+            // This is what "queue status" asks the other members, one of which may have the consumer.
+            await().untilAsserted(() -> assertThat(
+                            get("/overview?queue=").path("troubles").toString())
+                    .contains("topic-consumed", billing));
         }
         assertThat(InternalNode.behind(provider).topicsWithWorkers()).isEmpty();
     }

@@ -104,7 +104,7 @@ final class EffectWarnings {
     /** Returns false if the settings of the queue are not known yet. */
     boolean onSending(String queue, SendOptions options) {
         ReplicatedQueueStats stats = node.backend.cachedQueueStats(queue);
-        String warning = Effects.ofSend(stats, options);
+        String warning = Effects.ofSend(stats, options, node.backend::cachedQueueStats);
         if (warning != null) {
             reportOnce(queue, warning);
         }
@@ -129,15 +129,19 @@ final class EffectWarnings {
                             ? own
                             : stats(target)
                                     .thenCompose(holder -> ofOwnSettings(holder, any -> true))
+                                    .exceptionally(failure -> unchecked(target, failure))
                                     .thenCombine(
                                             own,
                                             (second, first) -> Stream.concat(first.stream(), second.stream())
                                                     .toList());
                 })
-                .exceptionally(failure -> {
-                    LOG.debug("the effects of the settings of queue {} cannot be checked", queue, failure);
-                    return List.of(); // the change itself has succeeded
-                });
+                .exceptionally(failure -> unchecked(queue, failure));
+    }
+
+    /** The change itself has succeeded, and needs no role to read the dead-letter queue. */
+    private static List<String> unchecked(String queue, Throwable failure) {
+        LOG.debug("the effects of the settings of queue {} cannot be checked", queue, failure);
+        return List.of();
     }
 
     private CompletableFuture<List<String>> ofOwnSettings(

@@ -12,6 +12,7 @@ import io.raftqueue.internal.text.SubscriptionText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -106,8 +107,16 @@ public final class Effects {
         return options.key() != null || options.group() != null;
     }
 
-    /** Returns the warning for a send, or null. The queue is null if it is not known. */
-    public static @Nullable String ofSend(@Nullable ReplicatedQueueStats queue, SendOptions options) {
+    /**
+     * Returns the warning for a send, or null. It names no subscriber, because a sender may not list them.
+     *
+     * @param queue null if it is not known
+     * @param stats finds the subscribers that a topic lists; on a client, it lists none
+     */
+    public static @Nullable String ofSend(
+            @Nullable ReplicatedQueueStats queue,
+            SendOptions options,
+            Function<String, @Nullable ReplicatedQueueStats> stats) {
         if (queue == null) {
             return null;
         }
@@ -116,12 +125,19 @@ public final class Effects {
             return queue.name() + " has a deduplicationWindow of 0, so a key prevents no duplicate: set a window";
         } else if (options.group() != null
                 && options.delay() == null
-                && !queue.isTopic()
-                && settings.delay(true, -1) < settings.get(Setting.DELAY)) {
-            return queue.name()
+                && (queue.isTopic()
+                        ? queue.topic().subscribers().stream()
+                                .anyMatch(each -> groupsSkipDelay(stats.apply(each.queue())))
+                        : groupsSkipDelay(queue))) {
+            return (queue.isTopic() ? "a subscriber of " : "") + queue.name()
                     + " has a delay, but a message in a group is ready at once: send it without the group, or with a delay of 0 to confirm that";
         }
         return null;
+    }
+
+    private static boolean groupsSkipDelay(@Nullable ReplicatedQueueStats queue) {
+        return queue != null
+                && queue.settings().delay(true, -1) < queue.settings().get(Setting.DELAY);
     }
 
     /** Whether the command changes stored messages, so that on a topic it gets the warning {@link #ofManaging}. */

@@ -78,21 +78,38 @@ final class TopicHealth {
 
     private void checkEffects(InternalNode node, QueueStats queue) {
         String topic = queue.name();
-        List<String> subscribers = node.subscriberNames(topic);
         if (node.hasWaitingConsumers(topic)) {
-            add("topic-consumed", topic, "A consumer waits on topic " + topic, Effects.ofReceiving(topic, subscribers));
+            withoutEffect.add(consumerIssue(node, topic));
         }
         if (queue.settings().paused()) {
-            add(
+            withoutEffect.add(warning(
                     "paused",
                     topic,
                     topic + " is paused only for the messages that it still holds",
-                    Effects.ofTopicSettings(topic, "paused", subscribers));
+                    Effects.ofTopicSettings(topic, "paused", node.subscriberNames(topic))));
         }
     }
 
-    private void add(String kind, String topic, String description, String warning) {
-        withoutEffect.add(new HealthIssue(kind, false, description, "Queue " + warning + ".", List.of(topic), 0));
+    /** Returns only the issues that no other member knows: those of the consumers that wait on this node. */
+    static List<HealthIssue> ofLocalConsumers(InternalNode node, List<QueueStats> queues) {
+        return queues.stream()
+                .map(QueueStats::name)
+                .filter(queue -> node.isTopic(queue) && node.hasWaitingConsumers(queue))
+                .limit(MAX_ISSUES)
+                .map(topic -> consumerIssue(node, topic))
+                .toList();
+    }
+
+    private static HealthIssue consumerIssue(InternalNode node, String topic) {
+        return warning(
+                "topic-consumed",
+                topic,
+                "A consumer waits on topic " + topic,
+                Effects.ofReceiving(topic, node.subscriberNames(topic)));
+    }
+
+    private static HealthIssue warning(String kind, String topic, String description, String warning) {
+        return new HealthIssue(kind, false, description, "Queue " + warning + ".", List.of(topic), 0);
     }
 
     private static HealthIssue issue(String topic, SubscriberReport subscriber) {

@@ -254,7 +254,7 @@ public final class SendJson {
     /** Tells the sender if the queue's settings and these options defeat each other. */
     static void warn(Call call, InternalNode node, String queue, SendOptions options) {
         if (Effects.dependOnSettings(options)) {
-            call.warn(Effects.ofSend(node.replicatedStats(queue), options));
+            call.warn(Effects.ofSend(node.replicatedStats(queue), options, node::replicatedStats));
         }
     }
 
