@@ -462,7 +462,7 @@ class TopicsTest {
             assertThat(InternalNode.behind(provider).topicsWithWorkers()).containsExactly(name);
             await().untilAsserted(() ->
                     assertThat(get("/overview").path("troubles").toString()).contains("topic-consumed", billing));
-            // This is what "queue status" asks the other members, one of which may have the consumer.
+            // This is what "queue status --watch" asks the other members, one of which may have the consumer.
             await().untilAsserted(() -> assertThat(
                             get("/overview?queue=").path("troubles").toString())
                     .contains("topic-consumed", billing));

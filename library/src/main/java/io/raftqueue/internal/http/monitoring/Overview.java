@@ -64,7 +64,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
             List<QueueStats> all = selectedQueue == null ? queues : node.queues();
             issues.addAll(NodeHealth.of(
                     status, all.stream().mapToLong(QueueStats::bytes).sum()));
-            if ("".equals(selectedQueue)) { // "queue status" asks each further member only about itself
+            if ("".equals(selectedQueue)) { // "queue status --watch" asks each further member only about itself
                 issues.addAll(TopicHealth.ofLocalConsumers(node, all));
             }
         }
