@@ -154,6 +154,8 @@ final class RedriveInvariants {
         ReplicatedQueueStats stats = state.stats(plan.queue());
         boolean isNew = stats != null
                 && started.startedAtMillis() == plan.epochMillis()
+                && stats.redrives().stream()
+                        .anyMatch(own -> own.id() == started.id() && own.startedAtMillis() == plan.epochMillis())
                 && tasks.stream().noneMatch(task -> task.queueUid == stats.uid() && task.id == started.id());
         if (isNew) {
             Map<Place, Letter> letters = new LinkedHashMap<>(starting.get(plan));
