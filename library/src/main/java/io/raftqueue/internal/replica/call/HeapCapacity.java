@@ -221,19 +221,19 @@ public final class HeapCapacity implements AutoCloseable {
         RejectedSend last = rejectedTenants.get(new Tenant(queue, tenant));
         long bytes = last == null ? MESSAGE_BYTES + TENANT_BYTES : last.bytes();
         return isFull(queue, bytes, limits.stateForSends())
-                || fullTenants(queue, queue, bytes, limits.stateForSends()).contains(tenant);
+                || fullTenants(queue, queue, inFlight.used() + bytes, limits.stateForSends())
+                        .contains(tenant);
     }
 
     /**
      * Returns the tenants of a queue that hold too much in relation to how much {@code largest} may still grow; none if that
      * is full.
      */
-    private Set<String> fullTenants(String queue, String largest, long addedBytes, long limit) {
+    private Set<String> fullTenants(String queue, String largest, long pending, long limit) {
         Map<String, Long> tenants = usage.byTenant().getOrDefault(queue, Map.of());
         if (tenants.isEmpty() || isFull(largest, MESSAGE_BYTES + TENANT_BYTES, limit)) {
             return Set.of();
         }
-        long pending = inFlight.used() + addedBytes;
         long room = Math.max(
                 limit - state.used() - pending,
                 (RESERVE_FACTOR * remainingReserve(pending) - usedBy(largest)) / (RESERVE_FACTOR + 1));
@@ -261,13 +261,11 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     private @Nullable OverloadedException tenantRejection(Growth growth, String queue, String largest, long limit) {
-        long addedBytes = growth.bytes();
-        for (String tenant : fullTenants(queue, largest, addedBytes, limit)) {
+        long pending = inFlight.used() + growth.bytes(); // read once, because requests complete meanwhile
+        for (String tenant : fullTenants(queue, largest, pending, limit)) {
             if (growth.tenants(queue).contains(tenant)) {
                 // With the requests in flight, or the tenant would be reported only while they are.
-                rejectedTenants.put(
-                        new Tenant(queue, tenant),
-                        new RejectedSend(addedBytes + inFlight.used(), nanoTime.getAsLong()));
+                rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(pending, nanoTime.getAsLong()));
                 return new OverloadedException(
                         ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, queue, tenant.isEmpty() ? null : tenant),
                         "not stored: "

@@ -567,6 +567,33 @@ class HeapCapacityTest {
     }
 
     @Test
+    void aTenantIsReportedAlthoughRequestsCompleteDuringItsRefusal() throws InterruptedException {
+        fillWithTenant("large", 1_000);
+        long inFlight = Growth.of(sendAs("large", 1_000), state::stats).bytes();
+        Command send = sendAs("large", 1);
+        assertThat(isRejected(send)).isFalse();
+        Growth growth = Growth.of(send, state::stats);
+        var requests = new Thread(() -> {
+            for (long bytes = inFlight; !Thread.interrupted(); bytes = -bytes) {
+                capacity.inFlight().add(bytes);
+            }
+        });
+        requests.start();
+        try {
+            for (int refusals = 0; refusals < 5_000; ) {
+                var refusal = capacity.rejection(send, growth);
+                if (refusal != null && refusal.getMessage().contains("tenant large")) {
+                    refusals++;
+                    assertThat(capacity.refusesSends("q", "large")).isTrue();
+                }
+            }
+        } finally {
+            requests.interrupt();
+            requests.join();
+        }
+    }
+
+    @Test
     void aRefusedBatchOfATenantIsReportedForAMinute() {
         capacity = new HeapCapacity(new HeapBudget(600_000, () -> 0, () -> {}), () -> time * 1_000_000);
         fillWithTenant("large", 1_000);
