@@ -87,7 +87,7 @@ final class OutboxShares {
             return queues.next("queue", oldest, share);
         }
         return batches % QUEUE_SCAN_INTERVAL == 0
-                ? scan("queue", valuesOf(oldest, OutboxCandidate::queue), oldest, share)
+                ? scan("queue", valuesOf(oldest, OutboxCandidate::queue), endOfScan(oldest), share)
                 : List.of();
     }
 
@@ -111,9 +111,12 @@ final class OutboxShares {
         }
     }
 
+    private long endOfScan(List<OutboxCandidate> oldest) {
+        return table.endOfRows(oldest.get(oldest.size() - 1).seq(), MAX_SCANNED_ROWS);
+    }
+
     /** Returns the first rows that have none of these values in the column. */
-    private List<OutboxCandidate> scan(String column, Set<String> values, List<OutboxCandidate> oldest, int limit) {
-        long end = oldest.get(oldest.size() - 1).seq() + MAX_SCANNED_ROWS;
+    private List<OutboxCandidate> scan(String column, Set<String> values, long end, int limit) {
         return table.select(
                 " AND seq < " + end + " AND " + column + " NOT IN " + placeholders(values), values, "seq", limit);
     }
@@ -123,8 +126,9 @@ final class OutboxShares {
         int limit = Math.min(MAX_ROWS_PER_SCAN, TENANT_SCAN_INTERVAL * share);
         Set<String> known = valuesOf(oldest, OutboxCandidate::tenant);
         List<OutboxCandidate> found = new ArrayList<>();
+        long end = endOfScan(oldest);
         for (int scans = 0; scans < MAX_TENANT_SCANS && found.size() == scans * limit; scans++) {
-            found.addAll(scan(OutboxCandidate.TENANT, known, oldest, limit));
+            found.addAll(scan(OutboxCandidate.TENANT, known, end, limit));
             known.addAll(valuesOf(found, OutboxCandidate::tenant));
         }
         if (Stream.concat(oldest.stream(), found.stream()).anyMatch(row -> row.tenantKey() != null)) {

@@ -520,6 +520,16 @@ final class OutboxTable {
                 parameters.toArray());
     }
 
+    /** Returns a {@code seq} before which this many rows from {@code start} on end. The sequence may have gaps. */
+    long endOfRows(long start, long rows) {
+        String from = "SELECT seq FROM " + name + " WHERE seq >= ? ORDER BY seq LIMIT 1";
+        if (jdbc.queryForList(from, Long.class, start + rows).isEmpty()) { // saves counting them
+            return start + rows;
+        }
+        List<Long> end = jdbc.queryForList(from + " OFFSET " + rows, Long.class, start);
+        return end.isEmpty() ? Long.MAX_VALUE : end.get(0);
+    }
+
     /** For each key of the candidates, records the first row with that key that is not among them and may precede one. */
     void findFirstSkipped(
             String column,

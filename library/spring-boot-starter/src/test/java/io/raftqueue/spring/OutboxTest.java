@@ -569,6 +569,19 @@ class OutboxTest {
         assertIndexesLeadPastTheFlood(relay);
     }
 
+    /** Rollbacks, relayed rows and MySQL's {@code auto_increment_increment} all leave gaps. */
+    @Test
+    void gapsInTheSequenceDoNotHideRowsBehindAFlood() throws IOException {
+        createReleasedTable();
+        var relay = SteppedRelay.current(dataSource, "raftqueue_outbox", 3);
+        relay.insert("orders", NONE.key("flood").tenant("large"));
+        relay.multiplyTo(200);
+        jdbc.update("UPDATE raftqueue_outbox SET seq = seq - 1000000");
+
+        assertThat(relay.batchesFor("mails", NONE)).isLessThanOrEqualTo(3);
+        assertThat(relay.batchesFor("orders", NONE.tenant("small"))).isLessThanOrEqualTo(30);
+    }
+
     /** Only a server counts the rows that it reads. */
     void assertIndexesLeadPastTheFlood(SteppedRelay relay) {}
 
