@@ -7,9 +7,12 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import java.time.Duration;
 import java.util.Collections;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -66,6 +69,47 @@ class HangingTenantTest {
                 String state = good.getCount() + " left, " + hanging + " hanging";
                 end.countDown();
                 assertThat(served).as(state).isTrue();
+            }
+        }
+    }
+
+    /** The queue sees the other leases of a batch or of a crashed worker, although they stand for no further handler. */
+    @ParameterizedTest
+    @CsvSource({"40, 10, 0, 0", "5, 1, 0, 1", "40, 1, 10, 0"})
+    void manyTenantsKeepOneOfTwoHandlers(int tenants, int batch, int prefetch, int abandoned) throws Exception {
+        try (RaftNode node = RaftNode.temporary()) {
+            RaftQueue<String> queue = node.queue("jobs", PayloadCodec.string());
+            for (int i = 0; i < abandoned; i++) {
+                queue.send("abandoned", SendOptions.none().tenant("other"));
+                assertThat(queue.lease(Duration.ZERO)).isNotNull();
+            }
+            queue.sendAll(
+                    Collections.nCopies(100, "hangs"),
+                    each -> SendOptions.none().tenant("bad"));
+            var sent = new AtomicInteger();
+            for (int i = 0; i < 3; i++) {
+                queue.sendAll(
+                        Collections.nCopies(20 * tenants, "good"),
+                        each -> SendOptions.none().tenant(each + sent.getAndIncrement() % tenants));
+            }
+            var good = new AtomicInteger();
+            var hanging = new AtomicInteger();
+            var served = new CompletableFuture<Boolean>().completeOnTimeout(false, 60, TimeUnit.SECONDS);
+            try (Worker worker =
+                    queue.subscribe(WorkerOptions.of(2).prefetch(prefetch), batch, Duration.ZERO, deliveries -> {
+                        if (deliveries.all().stream()
+                                .anyMatch(each -> each.payload().equals("hangs"))) {
+                            if (hanging.incrementAndGet() == 2) {
+                                served.complete(false);
+                            }
+                            served.get();
+                        } else if (good.addAndGet(deliveries.all().size()) > 30 * tenants) {
+                            served.complete(true);
+                        }
+                    })) {
+                assertThat(served.get())
+                        .as("%s served, %s hanging", good, hanging)
+                        .isTrue();
             }
         }
     }

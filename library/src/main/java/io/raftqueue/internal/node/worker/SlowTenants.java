@@ -25,6 +25,7 @@ final class SlowTenants<M extends HeldMessage> {
     private final Prefetch prefetch;
     private final HandlerTasks<M> tasks;
     private final InvocationBuffer<M> buffer;
+    private final LastHandler<M> lastHandler;
 
     /** The tenant of the last handler that returned, and how many of its handlers have returned since another tenant's. */
     private @Nullable String lastTenant;
@@ -46,6 +47,7 @@ final class SlowTenants<M extends HeldMessage> {
         this.buffer = buffer;
         this.prefetch = prefetch;
         this.tasks = tasks;
+        this.lastHandler = new LastHandler<>(tasks);
     }
 
     void onHandled(Invocation<M> invocation, long now) {
@@ -53,6 +55,9 @@ final class SlowTenants<M extends HeldMessage> {
         contested |= streak > 0 && !Objects.equals(tenant, lastTenant);
         streak = Objects.equals(tenant, lastTenant) ? streak + 1 : 1;
         lastTenant = tenant;
+        if (contested || tenant != null) { // a queue without tenants pays nothing
+            lastHandler.onHandled(invocation);
+        }
         if (tenant != null && prefetch.isOutlier(now - invocation.startedAt)) {
             quick.remove(tenant);
             pausePrefetch(now);
@@ -102,7 +107,7 @@ final class SlowTenants<M extends HeldMessage> {
     Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency) {
         return exceedsShare(first, concurrency)
                 ? invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant)
-                : null;
+                : lastHandler.refuse(first, concurrency);
     }
 
     private boolean exceedsShare(Invocation<M> first, int concurrency) {

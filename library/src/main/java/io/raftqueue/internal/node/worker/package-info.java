@@ -10,7 +10,7 @@
  *             {@code LeaseRequests} (those that are unanswered) and {@code Suspects} (messages that may crash the process);
  *         <li>holding them: {@code InvocationBuffer} (those that wait for a handler), {@code HandlerTasks} (the handlers'
  *             threads), {@code LeaseExtensions} and {@code Duplicates} (redeliveries of overdue messages);
- *         <li>keeping tenants apart: {@code SlowTenants} (in handlers) and {@code FailingTenants} (in batches);
+ *         <li>keeping tenants apart: {@code SlowTenants} with {@code LastHandler} (in handlers), and {@code FailingTenants} (in batches);
  *         <li>settling them: {@code Settlements} (coalescing and retries) and {@code AckPacing} (when acks are sent).
  *       </ul>
  *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.
