@@ -23,6 +23,7 @@ final class DeclaredSettings implements Declaration {
 
     private final QueueProvider provider;
     private final RaftQueue<?> queue;
+    private final Handover handover;
 
     /** In the form in which the cluster reports them. */
     private final Map<String, String> values = new TreeMap<>();
@@ -35,6 +36,7 @@ final class DeclaredSettings implements Declaration {
                 (name, value) -> values.put(name, QueueSetting.named(name).checked(value)));
         this.provider = provider;
         this.queue = provider.queue(queue, PayloadCodec.raw());
+        this.handover = new Handover(provider, queue);
     }
 
     @Override
@@ -43,7 +45,7 @@ final class DeclaredSettings implements Declaration {
     }
 
     @Override
-    public boolean apply(boolean ready) {
+    public boolean apply(Stage stage) {
         String deadLetterQueue = values.get(QueueSetting.DEAD_LETTER_QUEUE.name());
         if (deadLetterQueue != null && !deadLetterQueue.isEmpty()) {
             provider.queue(deadLetterQueue, PayloadCodec.raw()).configure(unchanged -> unchanged); // creates it
@@ -52,27 +54,80 @@ final class DeclaredSettings implements Declaration {
         boolean replaces = !before.isEmpty() && queue.node().queueStats(queue.name()) != null;
         if (replaces) {
             replaced.putAll(before); // first, because a change that times out may have been applied
+            before.forEach(this::takeNotes); // a note must not outlive its value
         }
         change(values);
         if (replaces) {
-            boolean wereDefaults = before.entrySet().stream()
-                    .allMatch(old ->
-                            QueueSetting.named(old.getKey()).defaultText().equals(old.getValue()));
-            LOG.atLevel(wereDefaults ? Level.INFO : Level.WARN)
+            LOG.atLevel(areDefaults(before) ? Level.INFO : Level.WARN)
                     .log("{} replaces {} with {}", this, before, declaredFor(before));
         }
         return true;
     }
 
+    private static boolean areDefaults(Map<String, String> settings) {
+        return settings.entrySet().stream()
+                .allMatch(
+                        each -> QueueSetting.named(each.getKey()).defaultText().equals(each.getValue()));
+    }
+
+    /** A default counts as undeclared, or every queue's first property would create a queue for notes. */
+    @Override
+    public boolean hasReplaced() {
+        return !areDefaults(replaced);
+    }
+
+    @Override
+    public void handOver() {
+        declaredFor(stillReplaced()).forEach((name, value) -> handover.leave(note(name, value)));
+    }
+
+    @Override
+    public boolean takeOver() {
+        Map<String, String> abandoned = new TreeMap<>();
+        differing().forEach((name, value) -> {
+            if (takeNotes(name, value)) {
+                abandoned.put(name, value);
+            }
+        });
+        if (abandoned.isEmpty()) {
+            return false;
+        }
+        replaced.putAll(abandoned);
+        change(declaredFor(abandoned));
+        LOG.warn("{} replaces {} of a stopped instance with {}", this, abandoned, declaredFor(abandoned));
+        return true;
+    }
+
+    private boolean takeNotes(String name, String value) {
+        boolean forAll = handover.take(note(name, value));
+        return handover.take(noteForSiblings(name, value)) || forAll;
+    }
+
+    private static String note(String name, String value) {
+        return name + "=" + value;
+    }
+
+    /** A restored value may be an operator's, so it is released only to the instances that declare the reverted one. */
+    private String noteForSiblings(String name, String restored) {
+        return note(name, restored) + " instead of " + values.get(name);
+    }
+
+    /** Returns the former values of the settings that this instance has replaced, and nobody has changed since. */
+    private Map<String, String> stillReplaced() {
+        Map<String, String> former = new TreeMap<>(replaced);
+        if (!former.isEmpty()) {
+            former.keySet().removeAll(differing().keySet());
+        }
+        return former;
+    }
+
     /** Restores the values that this instance has replaced, unless someone has changed them since. */
     void revert() {
-        Map<String, String> restored = new TreeMap<>(replaced);
-        if (!restored.isEmpty()) {
-            restored.keySet().removeAll(differing().keySet());
-        }
+        Map<String, String> restored = stillReplaced();
         if (!restored.isEmpty()) {
             change(restored);
             LOG.warn("the application has failed to start, so queue {} has {} again", queue.name(), restored);
+            restored.forEach((name, value) -> handover.leave(noteForSiblings(name, value)));
         }
     }
 

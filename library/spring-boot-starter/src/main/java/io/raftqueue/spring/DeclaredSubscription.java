@@ -1,9 +1,11 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.NotAllowedException;
+import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.text.FilterText;
 import io.raftqueue.internal.text.HeaderFilter;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +16,19 @@ import org.slf4j.LoggerFactory;
  * The subscription of a listener. A message that a filter has excluded is lost for good, so an application only widens an
  * existing filter until it is ready. A failed start leaves the wider filter, because another instance may rely on it by then.
  */
-record DeclaredSubscription(RaftQueue<?> topic, ListenerSubscription declared) implements Declaration {
+final class DeclaredSubscription implements Declaration {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
+
+    private final RaftQueue<?> topic;
+    private final ListenerSubscription declared;
+    private final Handover handover;
+    private volatile boolean replaced;
+
+    DeclaredSubscription(QueueProvider provider, ListenerSubscription declared) {
+        this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
+        this.declared = declared;
+        this.handover = new Handover(provider, declared.subscription().queue());
+    }
 
     @Override
     public String name() {
@@ -23,7 +36,8 @@ record DeclaredSubscription(RaftQueue<?> topic, ListenerSubscription declared) i
     }
 
     @Override
-    public boolean apply(boolean ready) {
+    public boolean apply(Stage stage) {
+        boolean ready = stage == Stage.READY;
         Subscription wanted = declared.subscription();
         Subscription before;
         try {
@@ -32,7 +46,11 @@ record DeclaredSubscription(RaftQueue<?> topic, ListenerSubscription declared) i
             topic.addSubscription(wanted); // works through a partial wrapper, or names the roles that the token lacks
             return true;
         }
-        Subscription next = ready || before == null ? wanted : widened(before, wanted);
+        Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
+        if (before != null && !before.equals(next)) {
+            replaced = true;
+            handover.take(note(before)); // a note must not outlive its value
+        }
         topic.addSubscription(next);
         if (before == null || before.equals(wanted)) {
             LOG.info("applied {}", this);
@@ -52,9 +70,38 @@ record DeclaredSubscription(RaftQueue<?> topic, ListenerSubscription declared) i
         return next.equals(wanted);
     }
 
-    /** A filter that only approximates the union would give the running listeners messages that no version wants. */
-    private static Subscription widened(Subscription current, Subscription wanted) {
-        HeaderFilter union = FilterText.parseAll(wanted.filter()).union(FilterText.parseAll(current.filter()));
+    @Override
+    public boolean hasReplaced() {
+        return replaced;
+    }
+
+    @Override
+    public void handOver() {
+        if (declared.subscription().equals(current())) {
+            handover.leave(note(declared.subscription()));
+        }
+    }
+
+    @Override
+    public boolean takeOver() {
+        Subscription actual = current();
+        return actual != null && handover.take(note(actual)) && apply(Stage.READY);
+    }
+
+    /** Instances of different releases compare this text. */
+    private String note(Subscription subscription) {
+        return "topic=" + topic.name() + " filter=" + subscription.filter() + " dropWhenFull="
+                + subscription.dropWhenFull();
+    }
+
+    /**
+     * A filter that only approximates the union gives the listeners messages that no version wants, so it is used only where the
+     * application would otherwise lose its own sends.
+     */
+    private static Subscription widened(Subscription current, Subscription wanted, Stage stage) {
+        HeaderFilter own = FilterText.parseAll(wanted.filter());
+        HeaderFilter other = FilterText.parseAll(current.filter());
+        HeaderFilter union = stage == Stage.SENDING ? own.cover(other) : own.union(other);
         return union == null
                 ? current
                 : Subscription.of(current.queue())

@@ -4,10 +4,10 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.spring.Declaration.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,13 +44,17 @@ import org.springframework.context.event.ContextRefreshedEvent;
  * DOWN.
  *
  * <p>Each {@link Declaration} is applied once to each cluster. A later difference is only reported, because it comes from an
- * operator or from another version of the application, and instances that insisted would overwrite each other.
+ * operator or from another version of the application, and instances that insisted would overwrite each other. The
+ * exception is a value whose instance has stopped: see {@link Handover}.
  */
 final class QueueConfigurer
         implements InitializingBean, DisposableBean, ApplicationContextAware, ApplicationListener<ApplicationEvent> {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration COMPARISON_INTERVAL = Duration.ofSeconds(5);
+
+    /** Each comparison is a request, so an application with hundreds of declarations compares them less often. */
+    private static final Duration INTERVAL_PER_DECLARATION = Duration.ofMillis(100);
 
     /** Short, because a new cluster forwards nothing until it is configured. Reading the epoch needs no request. */
     private static final Duration EPOCH_INTERVAL = Duration.ofMillis(250);
@@ -85,6 +89,9 @@ final class QueueConfigurer
         /** Whether a part waits for the application to become ready. */
         volatile boolean partial;
 
+        /** The stage in which it was last applied. */
+        private volatile Stage appliedIn = Stage.STARTING;
+
         /** Null unless the cluster's last answer was a refusal. */
         volatile @Nullable RuntimeException refusal;
 
@@ -109,11 +116,25 @@ final class QueueConfigurer
             }
         }
 
+        /** The filter of a starting application may still exclude what it sends to itself. */
+        void prepareSend() {
+            ensureAnswered();
+            if (partial && refusal == null && appliedIn == Stage.STARTING) {
+                apply(Stage.SENDING);
+            }
+        }
+
         void apply() {
+            apply(Stage.STARTING);
+        }
+
+        private void apply(Stage untilReady) {
+            Stage stage = ready ? Stage.READY : untilReady;
             int epoch = clusterEpoch.getAsInt();
             try {
                 prerequisites.forEach(QueueConfigurer.this::ensureConfigured);
-                partial = !declaration.apply(ready);
+                partial = !declaration.apply(stage);
+                appliedIn = stage;
                 refusal = null;
                 difference = null;
             } catch (RuntimeException e) {
@@ -135,6 +156,9 @@ final class QueueConfigurer
         /** Logs each difference once. */
         void compare() {
             String found = declaration.difference();
+            if (found != null && ready && declaration.takeOver()) {
+                found = declaration.difference();
+            }
             if (!isAnswered() || Objects.equals(found, difference)) { // the read may have found a new cluster
                 return;
             }
@@ -208,7 +232,13 @@ final class QueueConfigurer
     @Override
     public void destroy() {
         threads.forEach(Thread::interrupt);
-        if (!started) {
+        if (started) {
+            if (allChanges().anyMatch(change -> change.declaration.hasReplaced())) {
+                Thread thread = DaemonThreads.create("raftqueue-handover", this::handOver);
+                thread.start();
+                JobTimerThread.finish(thread); // an unreachable cluster must not hold up the shutdown
+            }
+        } else {
             threads.forEach(JobTimerThread::finish); // a change in flight would overtake its reversal
             try {
                 declaredSettings.forEach(DeclaredSettings::revert);
@@ -217,6 +247,19 @@ final class QueueConfigurer
                         "the application has failed to start, and its raftqueue.queues settings stay: {}",
                         e.getMessage());
             }
+        }
+    }
+
+    private void handOver() {
+        threads.forEach(JobTimerThread::finish);
+        try {
+            allChanges()
+                    .map(change -> change.declaration)
+                    .filter(Declaration::hasReplaced)
+                    .forEach(Declaration::handOver);
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "the filters and settings of this instance stay until another instance starts: {}", e.getMessage());
         }
     }
 
@@ -242,7 +285,7 @@ final class QueueConfigurer
     void subscribe(List<ListenerSubscription> wanted, Duration timeout) {
         List<Change> changes = new ArrayList<>();
         for (ListenerSubscription each : wanted) {
-            var declared = new DeclaredSubscription(provider.queue(each.topic(), PayloadCodec.raw()), each);
+            var declared = new DeclaredSubscription(provider, each);
             var change = new Change(declared, each.topic(), each.subscription().queue());
             changes.add(change);
             subscriptions
@@ -323,13 +366,13 @@ final class QueueConfigurer
     }
 
     /**
-     * Applies the queue's settings and subscriptions on this thread if they are pending.
+     * Applies the queue's settings and subscriptions on this thread if they are pending, before a send.
      *
      * @throws RaftQueueException if the cluster does not respond
      */
     void ensureApplied(String queue) {
         ensureConfigured(queue);
-        subscriptionsOf(queue).forEach(Change::ensureAnswered);
+        subscriptionsOf(queue).forEach(Change::prepareSend);
     }
 
     private void ensureConfigured(String queue) {
@@ -352,6 +395,7 @@ final class QueueConfigurer
 
     private void maintain(List<Change> changes, CountDownLatch attempted) {
         boolean warned = false;
+        long interval = Math.max(COMPARISON_INTERVAL.toNanos(), INTERVAL_PER_DECLARATION.toNanos() * changes.size());
         long comparedAt = System.nanoTime();
         try {
             while (true) {
@@ -361,7 +405,7 @@ final class QueueConfigurer
                 }
                 warned = failure != null;
                 attempted.countDown();
-                if (failure == null && System.nanoTime() - comparedAt >= COMPARISON_INTERVAL.toNanos()) {
+                if (failure == null && System.nanoTime() - comparedAt >= interval) {
                     compare(changes);
                     comparedAt = System.nanoTime();
                 }

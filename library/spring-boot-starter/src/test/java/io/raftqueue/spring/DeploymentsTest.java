@@ -156,6 +156,56 @@ class DeploymentsTest {
         eventually(() -> assertThat(differences()).isEmpty());
     }
 
+    /** The same happens when a canary is withdrawn: no instance of the remaining version starts afterwards. */
+    @Test
+    @Tag("gate")
+    void anOldInstanceThatRestartsDecidesOnlyUntilItStops() throws Exception {
+        startCluster("first");
+        start(NEW);
+        start(OLD);
+        assertApplied(OLD);
+
+        instances.removeLast().close();
+
+        eventually(() -> assertApplied(NEW));
+    }
+
+    @Test
+    @Tag("slow")
+    void whatAnOperatorHasChangedIsNotHandedOver() throws Exception {
+        embedded = true;
+        startCluster("first");
+        start(OLD);
+        start(NEW);
+        queue("billing").changeSettings(Map.of("lease", "9m"));
+
+        instances.removeLast().close();
+
+        eventually(() -> assertApplied(new Version(OLD.filter, "9m", OLD.cron)));
+        eventually(() -> assertThat(differences()).contains("lease=9m").doesNotContain(NEW.filter));
+
+        queue("orders").addSubscription(Subscription.of("billing").filter(List.of(NEW.filter)));
+        eventually(() -> assertThat(differences()).contains(NEW.filter));
+        assertApplied(new Version(NEW.filter, "9m", OLD.cron));
+    }
+
+    @Test
+    @Tag("slow")
+    void aFailedStartLeavesAHealthySiblingItsSettings() throws Exception {
+        embedded = true;
+        startCluster("first");
+        start(OLD);
+        ApplicationRunner overtaken = arguments -> {
+            start(NEW);
+            new TakenPort().start();
+        };
+
+        assertThatThrownBy(() -> start(NEW, beans -> beans.registerBean(ApplicationRunner.class, () -> overtaken)))
+                .hasStackTraceContaining("the start fails");
+
+        eventually(() -> assertApplied(NEW));
+    }
+
     private void startCluster(String name, String... earlyEvents) throws InterruptedException {
         node = applications.closeLater(RaftNode.builder()
                 .directory(directory.resolve(name))

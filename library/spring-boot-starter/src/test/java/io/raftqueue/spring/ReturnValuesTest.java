@@ -2,11 +2,17 @@ package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.MessageOutcome;
+import io.raftqueue.RaftQueue;
+import io.vavr.control.Try;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import kotlin.ResultKt;
+import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +43,57 @@ class ReturnValuesTest {
         assertThatThrownBy(() -> applications.start(Lazy.class, Applications.TEMPORARY))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContainingAll("Lazy.export", "it returns Callable");
+    }
+
+    static class Suspending {
+        /** Kotlin compiles {@code suspend fun export(job: String)} to this signature. */
+        @QueueListener("jobs")
+        Object export(String job, Continuation<Object> continuation) {
+            return job;
+        }
+    }
+
+    @Test
+    void aSuspendFunctionFailsTheStartup() {
+        assertThatThrownBy(() -> applications.start(Suspending.class, Applications.TEMPORARY))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll("Suspending.export", "suspend function", "runBlocking");
+    }
+
+    static class Attempting {
+        @QueueListener("jobs")
+        Object quote(String job) throws Exception {
+            var cause = new IOException("the carrier is down");
+            return switch (job) {
+                case "Try" -> Try.success("quote");
+                case "failed Try" -> Try.failure(cause);
+                case "Result" -> boxed("quote");
+                default -> ResultKt.createFailure(cause);
+            };
+        }
+    }
+
+    @Test
+    void aResultOrATryDecidesTheOutcomeOfItsMessage() {
+        RaftQueue<String> jobs = applications
+                .start(
+                        Attempting.class,
+                        Applications.TEMPORARY,
+                        "raftqueue.queues.jobs.keep-outcomes=1h",
+                        "raftqueue.queues.jobs.max-deliveries=1")
+                .getBean(QueueTemplate.class)
+                .queue("jobs", String.class);
+        await().untilAsserted(() -> assertThat(jobs.settings()).containsEntry("maxDeliveries", "1"));
+
+        for (String type : List.of("Try", "Result")) {
+            long succeeding = jobs.send(type);
+            long failing = jobs.send("failed " + type);
+            await().untilAsserted(() -> {
+                assertThat(jobs.outcome(succeeding).result(String.class)).isEqualTo("quote");
+                assertThat(jobs.outcome(failing).state()).isEqualTo(MessageOutcome.State.DEAD);
+                assertThat(jobs.outcome(failing).error()).contains("the carrier is down");
+            });
+        }
     }
 
     @ParameterizedTest

@@ -20,19 +20,24 @@ import io.raftqueue.spring.Applications.StarterOnly;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 /** When a listener's queue subscribes to its topic, and what happens if it cannot. */
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds listeners by reflection
@@ -116,6 +121,48 @@ class TopicListenerTest {
         assertThat(subscriptions()).containsExactly(Subscription.of("billing").whereAbsent("test"));
     }
 
+    static class Importing extends Billing implements ApplicationRunner {
+        private final QueueTemplate queues;
+
+        Importing(QueueTemplate queues) {
+            this.queues = queues;
+        }
+
+        @Override
+        public void run(ApplicationArguments arguments) {
+            SendOptions european = SendOptions.none().header("region", "eu");
+            queues.send("orders", "for neither", european.header("test", "yes"));
+            queues.send("orders", "for the new version", european);
+            queues.send("orders", "for the old version", SendOptions.none().header("type", "paid"));
+        }
+    }
+
+    @Test
+    void aRunnersEventsArriveAlthoughTheFilterMovesToAnotherHeader() throws Exception {
+        orders.addSubscription(Subscription.of("billing").where("type", "paid").whereAbsent("test"));
+
+        var application = start(Importing.class, "types=region=eu", "spring.main.lazy-initialization=true");
+
+        BlockingQueue<String> received = application.getBean(Billing.class).received;
+        assertThat(received.take()).isEqualTo("for the new version");
+        assertThat(received.take()).isEqualTo("for the old version");
+        assertThat(subscriptions())
+                .containsExactly(
+                        Subscription.of("billing").where("region", "eu").whereAbsent("test"));
+    }
+
+    @Test
+    void aContextWithoutSpringApplicationNarrowsItsFilter() {
+        orders.addSubscription(Subscription.of("billing"));
+        try (var context = new AnnotationConfigApplicationContext()) {
+            context.getBeanFactory().registerSingleton("node", node);
+            context.register(Billing.class, StarterOnly.class);
+            context.refresh();
+        }
+
+        assertThat(subscriptions()).containsExactly(Subscription.of("billing").whereAbsent("test"));
+    }
+
     static class Sharing {
         @QueueListener(value = "analytics", topic = "orders", filter = "type=a,b", dropWhenFull = true)
         void first(String order) {}
@@ -158,7 +205,8 @@ class TopicListenerTest {
         String subscriber = "rq_" + "b".repeat(43);
         Path access = Files.writeString(
                 directory.resolve("access"),
-                "reader " + hash(reader) + " receive\nsubscriber " + hash(subscriber) + " send,receive\n");
+                "reader " + hash(reader) + " receive\nsubscriber " + hash(subscriber)
+                        + " send,receive orders,billing\n");
         HttpAdapter http = applications.closeLater(
                 HttpAdapter.builder(node).address("127.0.0.1:0").access(access).start());
         String servers = "raftqueue.servers=" + http.address();
@@ -169,6 +217,19 @@ class TopicListenerTest {
 
         applications.start(Billing.class, servers, "raftqueue.token=" + subscriber);
         assertThat(subscriptions()).hasSize(1);
+
+        applications
+                .start(
+                        List.of(Billing.class, StarterOnly.class),
+                        beans -> warnings.collect(),
+                        servers,
+                        "raftqueue.token=" + subscriber,
+                        "types=type=paid")
+                .close();
+        assertThat(subscriptions().get(0).filter()).contains("type=paid");
+        assertThat(warnings.lines)
+                .filteredOn(line -> line.contains("billing.handover"))
+                .hasSize(1);
     }
 
     private static String hash(String token) throws Exception {
@@ -256,6 +317,33 @@ class TopicListenerTest {
         assertThat(received.take()).isEqualTo("A-1");
         await().until(() ->
                 application.getBean(QueueListeners.class).workers("orders").size() == 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void manyDeclarationsAreComparedAtTenReadsASecond() {
+        BlockingQueue<Long> reads = new LinkedBlockingQueue<>();
+        MethodInterceptor timed = call -> {
+            if (call.getMethod().getName().equals("settings")) {
+                reads.add(System.nanoTime());
+            }
+            return call.proceed();
+        };
+        MethodInterceptor timedQueues = call -> call.getMethod().getName().equals("queue")
+                ? intercepted(RaftQueue.class, call.proceed(), timed)
+                : call.proceed();
+        applications.start(
+                List.of(StarterOnly.class),
+                beans -> beans.getBeanFactory()
+                        .registerSingleton("node", intercepted(QueueProvider.class, node, timedQueues)),
+                IntStream.range(0, 100)
+                        .mapToObj(queue -> "raftqueue.queues.q" + queue + ".lease=5m")
+                        .toArray(String[]::new));
+
+        await().atMost(Duration.ofMinutes(1)).until(() -> reads.size() > 200); // applying them takes the first 100
+
+        List<Long> times = List.copyOf(reads);
+        assertThat(Duration.ofNanos(times.get(200) - times.get(100))).isGreaterThanOrEqualTo(Duration.ofSeconds(10));
     }
 
     private static Object intercepted(Class<?> type, Object target, MethodInterceptor interceptor) {

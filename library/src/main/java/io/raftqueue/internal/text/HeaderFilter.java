@@ -99,6 +99,19 @@ public record HeaderFilter(List<Term> terms) {
         return stricter.size() == 1 && stricter.equals(looser) && fits ? new HeaderFilter(all) : null;
     }
 
+    /** Returns a filter that matches at least the messages that either matches. It is the {@link #union}, if there is one. */
+    public HeaderFilter cover(HeaderFilter other) {
+        List<Term> shared = Stream.concat(terms.stream(), other.terms.stream())
+                .filter(term -> names(term.header) && other.names(term.header))
+                .distinct()
+                .toList();
+        return shared.size() <= MAX_TERMS && length(shared) <= MAX_LENGTH ? new HeaderFilter(shared) : ALL;
+    }
+
+    private boolean names(String header) {
+        return terms.stream().anyMatch(term -> term.header.equals(header));
+    }
+
     /** Returns the headers for which this filter may reject a value that the other accepts. */
     private Set<String> stricterHeaders(HeaderFilter other) {
         return terms.stream()

@@ -31,6 +31,17 @@ class HeaderFilterUnionTest {
         assertThat(filter(other).union(filter(one))).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            type=a;region=eu | type=a,b         | type=a,b
+            type=a           | region=eu        | all
+            type=a;!test     | type=b           | type=a,b
+            type=a;region=eu | type=b;region=us | type=a,b;region=eu,us
+            """)
+    void aCoverKeepsTheHeadersThatBothName(String one, String other, String cover) {
+        assertThat(filter(one).cover(filter(other))).isEqualTo(filter(cover));
+    }
+
     @Test
     void aUnionWithTooManyTermsIsAbsent() {
         List<String> most = IntStream.range(0, HeaderFilter.MAX_TERMS)
@@ -38,5 +49,6 @@ class HeaderFilterUnionTest {
                 .toList();
 
         assertThat(FilterText.parseAll(most).union(filter("type=a"))).isNull();
+        assertThat(FilterText.parseAll(most).cover(filter("type=a"))).isEqualTo(HeaderFilter.ALL);
     }
 }
