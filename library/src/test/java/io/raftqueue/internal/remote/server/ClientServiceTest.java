@@ -16,7 +16,9 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Origin;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.PurgeTenant;
+import io.raftqueue.internal.command.Redrive;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
@@ -49,6 +51,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -80,12 +83,23 @@ class ClientServiceTest {
     /** Commands and barriers complete on the calling thread, so a response that is not done is really held. */
     private final InMemoryReplica replica = new InMemoryReplica(options, clock) {
         @Override
+        public MessageBody body(long queueUid, long id) {
+            if (unreadable.test(id)) {
+                throw new IllegalStateException("no longer stored");
+            }
+            return super.body(queueUid, id);
+        }
+
+        @Override
         public UUID clusterId() {
             return CLUSTER;
         }
 
         @Override
         public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
+            if (submitError != null) {
+                throw submitError;
+            }
             submitted.add(command.unwrap());
             return CompletableFuture.completedFuture(apply(command));
         }
@@ -101,6 +115,8 @@ class ClientServiceTest {
     private final CompletableFuture<Void> disconnected = new CompletableFuture<>();
     private ClientPermissions permissions = (role, queue) -> true;
     private UUID cluster = CLUSTER;
+    private Error submitError;
+    private LongPredicate unreadable = id -> false;
 
     @AfterEach
     void close() {
@@ -389,6 +405,7 @@ class ClientServiceTest {
                 new SendingCommand.SendMany("q", sends),
                 ack,
                 new AckWithResults(ack, List.of(0), List.of(BODY)),
+                new Redrive("dead", 1, true, "q", List.of(new Rewritten(1, 1, 1, body))),
                 new DeliveryCommand.RequeueEdited("q", 1, body));
     }
 
@@ -396,7 +413,7 @@ class ClientServiceTest {
     @ParameterizedTest
     @MethodSource("sendsThatNameASource")
     void messageCannotNameASourceThatItsSenderMayNotSendTo(Command command) {
-        permissions = (role, queue) -> queue.equals("q");
+        permissions = (role, queue) -> !queue.equals("hidden");
         call(at(0, 0, command));
 
         assertThat(Origin.of(submitted.get(0).body(0).headers()).source()).isEqualTo("q");
@@ -410,5 +427,93 @@ class ClientServiceTest {
         assertRejected(
                 at(0, 0, new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends)),
                 Kind.NOT_ALLOWED);
+    }
+
+    @Test
+    void nodeThatRunsOutOfMemoryLetsTheClientRetry() {
+        submitError = new OutOfMemoryError("Java heap space");
+
+        assertRejected(at(0, 0, SEND), Kind.UNKNOWN);
+    }
+
+    @Test
+    void forbiddenQueueOfASharedWaitIsRejectedAlone() {
+        permissions = (role, queue) -> queue.equals("q");
+
+        assertThat(call(new Await(List.of(new Watch("q", false), new Watch("hidden", false)), 1_000))
+                        .failures())
+                .containsOnlyKeys(2);
+    }
+
+    static Stream<Command> fetches() {
+        return Stream.of(LEASE, new Command.Take("q", 1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("fetches")
+    void senderDoesNotGetTheMessagesOfAFetchAtItsPosition(Command fetch) {
+        given(SEND);
+        assertThat(call(at(0, 0, fetch)).bodies()).hasSize(1);
+        permissions = (role, queue) -> role == ClientRole.SEND;
+
+        ProtocolResponse response = call(at(0, 0, SEND));
+
+        assertThat(response.bodies()).isEmpty();
+        assertThat(response.secret()).isZero();
+    }
+
+    @Test
+    void leasedMessagesBeyondTheSizeOfAResponseAreReleased() {
+        given(new Command.SendAll(
+                "q", Collections.nCopies(100, BODY.withHeaders(Map.of("large", "x".repeat(60_000))))));
+
+        ProtocolResponse response = call(at(0, 0, new DeliveryCommand.Lease("q", 100, 1_000, 0, 7)));
+
+        int delivered = ((Result.Leased) response.results().get(0)).count();
+        assertThat(delivered).isBetween(1, 99).isEqualTo(response.bodies().size());
+        assertThat(replica.state.messages("q", Set.of(StoredState.LEASED), 0, 100))
+                .hasSize(delivered)
+                .allMatch(message -> message.id() <= delivered);
+    }
+
+    @Test
+    void unreadableBodyDoesNotLoseTheOtherMessagesOfATake() {
+        given(SEND, SEND);
+        unreadable = id -> id == 1;
+
+        assertThat(call(at(0, 0, new Command.Take("q", 2, 1_000))).bodies())
+                .map(ProtocolResponse.Body::body)
+                .containsExactly(2L);
+    }
+
+    /** Sends and leases a message, and returns the command that acknowledges it with a result of this size. */
+    private Command ackWithResult(int bytes) {
+        given(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 60_000L)), SEND);
+        var leased = (Result.Leased) replica.submit(LEASE, 0).join();
+        var ack = new DeliveryCommand.Ack(
+                "q", leased.queueUid(), List.of(new DeliveryCommand.Delivery(leased.firstId(), leased.entry())));
+        return new AckWithResults(ack, List.of(0), List.of(new MessageBody(new byte[bytes], "", Map.of(), 0, null)));
+    }
+
+    @Test
+    void resultBeyondTheLimitIsRejected() {
+        assertRejected(at(0, 0, ackWithResult(101)), Kind.TOO_LARGE);
+    }
+
+    @Test
+    void unreadableResultIsLeftToAnotherNode() {
+        given(ackWithResult(1));
+        unreadable = id -> true;
+
+        assertRejected(OUTCOME, Kind.UNAVAILABLE);
+    }
+
+    @Test
+    void resultsOfOneResponseAreBounded() {
+        given(ackWithResult(60_000));
+
+        assertThat(call(new GetOutcomes(Collections.nCopies(30, new OutcomeLookup("q", 1)), 0))
+                        .bodies())
+                .hasSize(18);
     }
 }
