@@ -580,9 +580,15 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         byte[] bytes = seen == null ? null : seen.bytes();
         if (seen != null && bytes == null) {
             var wanted = new ClientRequest.Read(seen.queue(), seen.id(), bodyQueue, body);
-            List<ProtocolResponse.Body> found =
-                    sendReadOnly(wanted, deadline.toNanos()).join().response().bodies();
-            bytes = found.isEmpty() ? null : found.get(0).bytes();
+            try {
+                List<ProtocolResponse.Body> found = sendReadOnly(wanted, deadline.toNanos())
+                        .join()
+                        .response()
+                        .bodies();
+                bytes = found.isEmpty() ? null : found.get(0).bytes();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
         }
         if (bytes == null) {
             throw new IllegalStateException("the server no longer has the body of this message");

@@ -3,18 +3,22 @@ package io.raftqueue.internal.remote.client;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.OutcomeSource;
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.remote.ClientFailure.Kind;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientRequest.Await;
@@ -29,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -291,5 +296,94 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         assertThat(client.cachedBody(4, 7)).isNull();
         client.releaseBodies(new Result.Taken(3, 7, 1));
         assertThat(client.cachedBody(3, 7)).isNull();
+    }
+
+    /** Starts as many waits as get a poll of their own, and returns the last poll. */
+    private ScriptedServer.Received<GetOutcomes> occupyOutcomePolls() throws InterruptedException {
+        ScriptedServer.Received<GetOutcomes> last = null;
+        for (int id = 1; id <= 4; id++) {
+            client.awaitOutcome(new OutcomeLookup("q", id), 1);
+            last = first.next(GetOutcomes.class);
+        }
+        return last;
+    }
+
+    /** Clusters reuse ids, so the wait would get the result of another job. */
+    @Test
+    void waitsForDifferentClustersShareNoPoll() throws Exception {
+        var poll = occupyOutcomePolls();
+        client.awaitOutcome(new OutcomeLookup("q", 5), 1);
+        var foreign = client.awaitOutcome(new OutcomeLookup("q", 6), 2);
+        poll.respond(outcomes(new StoredOutcome(4, OutcomeKind.DONE)));
+
+        var next = first.next(GetOutcomes.class);
+        assertThat(next.request.lookups()).map(OutcomeLookup::id).containsExactly(5L);
+        next.respond(outcomes());
+        assertThat(foreign.get()).isEqualTo(OutcomeSource.Report.unknown(6));
+    }
+
+    @Test
+    void waitsForOutcomesAreSplitAtTheLimitOfARequest() throws Exception {
+        occupyOutcomePolls();
+        for (int i = 0; i <= StoredOutcome.MAX_PER_REQUEST; i++) {
+            client.awaitOutcome(new OutcomeLookup("q", 5 + i), 1);
+        }
+        first.next(GetOutcomes.class).respond(outcomes());
+
+        assertThat(first.next(GetOutcomes.class).request.lookups()).hasSize(StoredOutcome.MAX_PER_REQUEST);
+    }
+
+    @Test
+    void watchedQueuesAreSplitAtTheLimitOfARequest() throws Exception {
+        for (int i = 0; i < 3 + ClientRequest.MAX_QUEUES + 2; i++) {
+            client.watchQueue("q" + i, false);
+            if (i < 3) {
+                first.next(Await.class);
+            }
+        }
+        first.next(Await.class).reject(1, Kind.NOT_ALLOWED);
+
+        assertThat(first.next(Await.class).request.queues()).hasSize(ClientRequest.MAX_QUEUES);
+    }
+
+    @Test
+    void cancelledPollWhoseFenceIsRejectedReportsThatNoResultWillCome() throws Exception {
+        var leased = awaitLease("q");
+        first.next(AwaitLease.class);
+        leased.cancel(false);
+        first.next(Fence.class).reject(0, Kind.NOT_ALLOWED);
+
+        assertThat(late.get()).isNull();
+    }
+
+    @Test
+    void listingWithAnInvalidTokenIsNotAllowed() throws Exception {
+        var listed = client.refreshAllStats();
+        first.next(ClientRequest.GetAllStats.class).status(401, "");
+
+        assertFails(listed, NotAllowedException.class);
+    }
+
+    @Test
+    void bodyThatAListingOmittedIsRequestedByItsMessage() throws Exception {
+        var body = new MessageBody(new byte[] {42}, "", Map.of(), 0, null);
+        first.listing = new QueueBackend.Messages(1, List.of(new StoredMessage(5, 3, 7)), 0, Map.of());
+        var listed = client.messages("q", Set.of(StoredState.READY), 0, 1);
+        first.next(ClientRequest.Browse.class).respond();
+        listed.get();
+
+        var found = CompletableFuture.supplyAsync(() -> client.body(3, 7));
+        var read = first.next(ClientRequest.Read.class);
+        assertThat(read.request).isEqualTo(new ClientRequest.Read("q", 5, 3, 7));
+        read.respond(Map.of(), List.of(new ProtocolResponse.Body(3, 7, MessageCodec.encode(body))));
+        assertThat(found.get()).isEqualTo(body);
+
+        var gone = CompletableFuture.supplyAsync(() -> client.body(3, 7));
+        first.next(ClientRequest.Read.class).respond();
+        assertFails(gone, IllegalStateException.class);
+
+        var thrown = CompletableFuture.supplyAsync(() -> catchThrowable(() -> client.body(3, 7)));
+        first.next(ClientRequest.Read.class).reject(0, Kind.OVERLOADED);
+        assertThat(thrown.get()).isInstanceOf(OverloadedException.class);
     }
 }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -44,7 +45,7 @@ final class ScriptedServer implements AutoCloseable {
 
         void respond(Map<Integer, ClientFailure> failures, List<ProtocolResponse.Body> bodies, Result... results) {
             var built = new ProtocolResponse(
-                    level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), failures, bodies, null);
+                    level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), failures, bodies, listing);
             status(200, new String(built.encode(envelope.version()), ISO_8859_1));
         }
 
@@ -65,6 +66,7 @@ final class ScriptedServer implements AutoCloseable {
     ServerInfo info = new ServerInfo(new UUID(0, 1), "", "", false);
     long waitedMillis;
     boolean proxied;
+    QueueBackend.Messages listing;
 
     private final BlockingQueue<Received<?>> received = new LinkedBlockingQueue<>();
     private final CompletableFuture<byte[]> closed = new CompletableFuture<>();
