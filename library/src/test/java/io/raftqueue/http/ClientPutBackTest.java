@@ -176,4 +176,18 @@ class ClientPutBackTest {
 
         assertThat(waiting(node)).containsExactly("taken");
     }
+
+    @Test
+    void putBackToADeletedQueueIsIgnored() throws Exception {
+        RaftNode node = first();
+        HttpAdapter server = serve(node);
+        orders(node).send("taken");
+        Message<String> taken = take(server).messages().get(0);
+        node.deleteQueue("orders").join();
+        assertThat(putBack(server, taken.id(), body(taken, "altered"))).doesNotContain("not applied");
+
+        orders(node).send("new");
+        assertThat(putBack(server, taken.id(), body(taken, "altered"))).doesNotContain("not applied");
+        assertThat(waiting(node)).containsExactly("new");
+    }
 }

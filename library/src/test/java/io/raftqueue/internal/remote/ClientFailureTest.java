@@ -2,21 +2,29 @@ package io.raftqueue.internal.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ClosedException;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.remote.ClientFailure.Kind;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("deterministic")
@@ -75,5 +83,47 @@ class ClientFailureTest {
         var full = response(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, tenant), Map.of());
         assertThat(full.forClient(level).results())
                 .containsExactly(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, seen));
+    }
+
+    static Stream<Arguments> failures() {
+        return Stream.of(
+                Arguments.of(new OutcomeUnknownException("no"), Kind.UNKNOWN, OutcomeUnknownException.class),
+                Arguments.of(new NoLeaderException("no"), Kind.UNAVAILABLE, NoLeaderException.class),
+                Arguments.of(new ClosedException("no"), Kind.UNAVAILABLE, NoLeaderException.class),
+                Arguments.of(new NodeFailedException("no"), Kind.UNAVAILABLE, NoLeaderException.class),
+                Arguments.of(new IllegalArgumentException("no"), Kind.MALFORMED, IllegalArgumentException.class));
+    }
+
+    @ParameterizedTest
+    @MethodSource("failures")
+    void aFailureKeepsItsRetryAdvice(Throwable onServer, Kind kind, Class<?> onClient) {
+        assertThat(ClientFailure.of(onServer).kind()).isEqualTo(kind);
+        assertThat(ClientFailure.of(onServer).exception()).isInstanceOf(onClient);
+    }
+
+    @Test
+    void aKindOfANewerServerIsNotRetried() {
+        assertThat(ClientFailure.read(new WireReader("failure", new byte[] {63, 0}))
+                        .isTransient())
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TOO_LARGE, TOO_LARGE", "TOO_MANY_COPIES, TOO_LARGE", "EXPIRES_FIRST, MALFORMED"})
+    void aClientWithoutTopicsGetsTheirRefusalsAsFailures(Result.Refusal reason, Kind kind) {
+        var seen =
+                response(new Result.Refused(reason, 0, null, "audit"), Map.of()).forClient(0);
+
+        assertThat(seen.results()).containsOnlyNulls();
+        assertThat(seen.failures().get(0).kind()).isEqualTo(kind);
+    }
+
+    @Test
+    void aClientWithoutTopicsGetsAFullSubscriberAsAFullQueue() {
+        var seen = response(new Result.Refused(Result.Refusal.QUEUE_FULL, 0, null, "audit"), Map.of())
+                .forClient(0);
+
+        assertThat(seen.results()).containsExactly(new Result.Refused(Result.Refusal.QUEUE_FULL));
+        assertThat(seen.statusLine()).contains("audit");
     }
 }

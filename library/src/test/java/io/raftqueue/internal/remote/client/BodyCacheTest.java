@@ -56,4 +56,20 @@ class BodyCacheTest {
         assertThat(cache.browsed(BODY_QUEUE, 1).bytes()).hasSize(BODY_BYTES);
         assertThat(cache.browsed(BODY_QUEUE, 2).bytes()).hasSize(BODY_BYTES);
     }
+
+    @Test
+    void theOldestOfTooManyBrowsedMessagesIsForgotten() {
+        var cache = new BodyCache(BODY_BYTES);
+        cache.browsed("orders", listing(65_537, 0));
+
+        assertThat(cache.browsed(BODY_QUEUE, 1)).isNull();
+        assertThat(cache.browsed(BODY_QUEUE, 2)).isNotNull();
+    }
+
+    @Test
+    void locationsWithTheSameHashCodeAreDistinct() {
+        assertThat(new BodyCache.BodyLocation(1, 32))
+                .hasSameHashCodeAs(new BodyCache.BodyLocation(2, 1))
+                .isNotEqualTo(new BodyCache.BodyLocation(2, 1));
+    }
 }

@@ -3,11 +3,13 @@ package io.raftqueue.internal.remote.client;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.Command;
@@ -24,6 +26,7 @@ import io.raftqueue.internal.remote.ClientRequest.Fence;
 import io.raftqueue.internal.remote.ClientRequest.GetStats;
 import io.raftqueue.internal.remote.ClientRequest.Resolve;
 import io.raftqueue.internal.remote.ServerInfo;
+import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -279,5 +282,91 @@ class CommandRetriesTest extends ScriptedClientFixture {
         assertFails(queued, ClosedException.class);
         assertFails(submit(SEND), ClosedException.class);
         assertFails(client.readBarrier(deadline), ClosedException.class);
+    }
+
+    @Test
+    void pipelinedSendStaysInDoubtWhenItsPredecessorWasNotApplied() throws Exception {
+        var earlier = submit(SEND);
+        var fence = first.next(Fence.class);
+        clock.advance(Duration.ofMillis(10)); // only a distant client pipelines small requests
+        fence.respond(DONE);
+        var rejected = first.next(Apply.class);
+        clock.advance(Duration.ofMillis(5));
+        var later = submit(SEND);
+        first.next(Apply.class).lose();
+        rejected.reject(0, Kind.UNAVAILABLE);
+
+        second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
+        assertFails(earlier, StorageFullException.class);
+        second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
+        assertFails(later, OutcomeUnknownException.class);
+    }
+
+    private ScriptedServer.Received<Fence> fenceOfACancelledSend() throws InterruptedException {
+        var cancelled = submit(SEND);
+        var attempt = open();
+        cancelled.cancel(false);
+        submit(SEND);
+        attempt.lose();
+        return second.next(Fence.class);
+    }
+
+    @Test
+    void rejectedFenceOfACancelledSendDoesNotBlockTheLane() throws Exception {
+        var fence = fenceOfACancelledSend();
+        fence.reject(0, Kind.OVERLOADED);
+
+        Apply next = second.next(Apply.class).request;
+        assertThat(next.session()).isEqualTo(fence.request.session());
+        assertThat(next.batch().serial()).isGreaterThan(fence.request.request());
+    }
+
+    @Test
+    void forbiddenFenceOfACancelledSendEndsTheSession() throws Exception {
+        var fence = fenceOfACancelledSend();
+        fence.reject(0, Kind.NOT_ALLOWED);
+
+        assertThat(second.next(Fence.class).request.session()).isNotEqualTo(fence.request.session());
+    }
+
+    @Test
+    void recoveryTellsSentCallsFromQueuedOnesAndHandsOverTakenMessages() throws Exception {
+        var inFlight = submit(new Command.Take("q", 1));
+        var attempt = open();
+        var queued = submit(SEND);
+
+        client.supervisor().report(new OutOfMemoryError());
+        await().until(() -> !client.supervisor().isRecoveryPending());
+
+        assertFails(inFlight, OutcomeUnknownException.class);
+        assertFails(queued, OverloadedException.class);
+        attempt.respond(new Result.Taken(3, 7, 1));
+        assertThat(late.get()).isEqualTo(ClusterEpochs.tag(new Result.Taken(3, 7, 1), 1));
+        var sent = submit(SEND);
+        open().respond(SENT);
+        assertThat(sent.get()).isEqualTo(SENT);
+    }
+
+    @Test
+    void failureOfTheTokenSupplierIsRetriedAndLeavesNoDoubt() throws Exception {
+        var sent = submit(SEND);
+        var fence = first.next(Fence.class);
+        token = () -> {
+            token = () -> "renewed";
+            throw new IllegalStateException("the token has expired");
+        };
+        fence.respond(DONE);
+
+        second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
+        assertFails(sent, StorageFullException.class);
+    }
+
+    @Test
+    void callWhoseResultIsOmittedFails() throws Exception {
+        submit(SEND);
+        var omitted = submit(SEND);
+        open().respond(SENT);
+
+        assertFails(omitted, IllegalStateException.class);
     }
 }

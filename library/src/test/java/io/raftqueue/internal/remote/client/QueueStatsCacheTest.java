@@ -10,6 +10,7 @@ import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -73,5 +74,16 @@ class QueueStatsCacheTest {
                 .forEach(stats -> cache.update(reply(Collections.singletonMap("q", stats), 1)));
 
         assertThat(heard).containsExactly(null, one, two);
+    }
+
+    @Test
+    void oldEntriesAreEvictedWhenThereAreTooMany() {
+        for (int i = 0; i < 2 * ReplicatedQueueStats.MAX_QUEUES; i++) {
+            cache.update(reply(Map.of("old" + i, one), 0));
+        }
+        cache.update(reply(Map.of("q", two), Duration.ofMinutes(2).toNanos()));
+
+        assertThat(cache.stats("old0")).isNull();
+        assertThat(cache.all()).containsExactly(two);
     }
 }
