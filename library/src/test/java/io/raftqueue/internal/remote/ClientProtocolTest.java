@@ -163,4 +163,17 @@ class ClientProtocolTest {
         assertThat(out.toByteArray())
                 .isEqualTo(bytes("01 05 0000000000000000 0000000000000007 00 03 00 01 0a 0171 08 09 00 0a"));
     }
+
+    /** The client names the role that the server checks, so a read-only token could otherwise add to the log. */
+    @Test
+    void theRoleBrowseCannotOpenOrResolveASession() {
+        var position = new ClientRequest.Resolve.Position(0, ClientRole.BROWSE, "q");
+        for (ClientRequest request : List.of(
+                new ClientRequest.Fence(1, 1, ClientRole.BROWSE, "q"),
+                new ClientRequest.Resolve(1, 1, List.of(position)))) {
+            byte[] bytes = request.encode(ClientRequest.VERSION, null);
+
+            assertThatThrownBy(() -> ClientRequest.decode(bytes)).hasMessageContaining("role browse");
+        }
+    }
 }

@@ -386,4 +386,16 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         first.next(ClientRequest.Read.class).reject(0, Kind.OVERLOADED);
         assertThat(thrown.get()).isInstanceOf(OverloadedException.class);
     }
+
+    @Test
+    void sourcesAreRequestedOnlyFromAClusterThatListsThem() throws Exception {
+        first.level = 9;
+        contact();
+        assertThat(client.sources("q", deadline)).isCompletedWithValue(List.of());
+
+        first.level = 10;
+        contact();
+        client.sources("q", deadline);
+        assertThat(first.next(ClientRequest.GetSources.class).request.queue()).isEqualTo("q");
+    }
 }
