@@ -102,9 +102,7 @@ final class OutboxRelay {
             CompletableFuture<Boolean> located =
                     current.located.updateAndGet(last -> last.isDone() ? new CompletableFuture<>() : last);
             wake();
-            located.copy()
-                    .completeOnTimeout(false, LOCATE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                    .join();
+            Futures.getOrElse(located, TimeUnit.MILLISECONDS.toNanos(LOCATE_TIMEOUT_MILLIS), false);
         }
     }
 
