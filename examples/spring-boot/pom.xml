@@ -22,6 +22,8 @@
     <maven.install.skip>true</maven.install.skip>
     <!-- C2 costs a short test more than it gains. -->
     <argLine>-XX:TieredStopAtLevel=1</argLine>
+    <!-- The log of each test class goes to target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- The crash test; -Dgroups=campaign runs it. -->
     <excludedGroups>campaign</excludedGroups>
   </properties>

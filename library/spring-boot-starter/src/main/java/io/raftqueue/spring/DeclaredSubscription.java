@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subscription of a listener. A message that a filter has excluded is lost for good, so an application only widens an
+ * The subscription of a listener. A message that a filter has excluded cannot be recovered, so an application only widens an
  * existing filter until it is ready. A failed start leaves the wider filter, because another instance may rely on it by then.
  */
 final class DeclaredSubscription implements Declaration {

@@ -19,7 +19,7 @@ final class DisabledPeers {
     private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
 
     /** Instances that run side by side for longer have different roles. */
-    private static final Duration LONGEST_UPDATE = Duration.ofHours(1);
+    private static final Duration MAX_UPDATE_TIME = Duration.ofHours(1);
 
     private final RaftQueue<String> timers;
     private final Instant ownStart;
@@ -39,7 +39,7 @@ final class DisabledPeers {
                 Instant start = Instant.parse(announcement.payload());
                 boolean newer = start.isAfter(ownStart);
                 newerPeer |= newer;
-                differentRoles |= now.minus(LONGEST_UPDATE).isAfter(newer ? start : ownStart);
+                differentRoles |= now.minus(MAX_UPDATE_TIME).isAfter(newer ? start : ownStart);
             } catch (DateTimeParseException e) {
                 LOG.warn(
                         "message {} of queue {} was overwritten: {}",

@@ -77,7 +77,7 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
             case FORWARDED ->
                 throw new IllegalArgumentException(
                         "queue " + queue
-                                + " is a topic, and a forwarded send has no outcome: each subscriber has a copy with an id of its own; send to a subscriber to follow a message");
+                                + " is a topic, and a forwarded send has no outcome: each subscriber has a copy with an id of its own; look it up in a subscriber by its key");
         };
         return new ReportedOutcome(queue, report.outcome(), state, report.body(), codecs);
     }

@@ -51,7 +51,7 @@ class CommandRetriesTest extends ScriptedClientFixture {
         return first.next(Apply.class);
     }
 
-    /** The retry is rejected for good, so the exception shows what the client believes about the first attempt. */
+    /** The retry is rejected permanently, so the exception shows what the client believes about the first attempt. */
     @ParameterizedTest
     @CsvSource({
         "lost, true",
