@@ -326,6 +326,7 @@ class AccessTest {
 
     /** A node may spend minutes writing a snapshot before the first chunk. */
     @Test
+    @Tag("gate")
     void revokedTokenGetsNoBackup() throws Exception {
         String ops = token("ops", "admin");
         var snapshot = new CountDownLatch(1);
@@ -395,6 +396,7 @@ class AccessTest {
     }
 
     @Test
+    @Tag("gate")
     void adminActionsAndRejectionsAreAudited() throws IOException {
         String ops = token("ops", "admin");
         String shop = token("shop", "send");

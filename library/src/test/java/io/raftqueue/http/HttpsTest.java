@@ -24,6 +24,7 @@ import java.util.List;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,6 +138,7 @@ class HttpsTest {
     }
 
     @Test
+    @Tag("gate")
     void aNewCertificateIsUsedWithoutARestart() throws Exception {
         Path file = Https.AUTHORITY.issue("localhost").writeTo(directory.resolve("node.pem"));
         http = HttpAdapter.builder(node)

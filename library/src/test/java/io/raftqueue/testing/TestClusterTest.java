@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +26,7 @@ class TestClusterTest {
     }
 
     @Test
+    @Tag("gate")
     void messagesAreHandledAfterTheLeaderIsKilled() throws Exception {
         try (TestCluster cluster = TestCluster.start(3)) {
             int leader = cluster.leader();

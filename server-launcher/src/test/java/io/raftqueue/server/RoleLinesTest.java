@@ -179,6 +179,7 @@ class RoleLinesTest {
 
     /** An operator who reads "stop it" would stop a node that is about to rejoin. */
     @Test
+    @Tag("gate")
     void rejoiningNodeIsNotReportedAsRemoved() {
         joining = true;
         currentStatus = withoutSelf(true);

@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a pool whose host name has several or changing addresses. */
@@ -94,6 +95,7 @@ class HostAddressesTest {
     }
 
     @Test
+    @Tag("gate")
     void busyConnectionFollowsChangedAddress() throws IOException {
         assertThat(get()).isEqualTo("a");
         records = List.of(c.socketAddress());

@@ -13,6 +13,7 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -27,6 +28,7 @@ class FileDescriptorExhaustionTest {
     /** The C library localizes its error message if translations are installed. */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"en", "de"})
+    @Tag("gate")
     void logWaitsForDescriptorsAndResumes(String language, @TempDir Path directory) throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/bin/sh")));
         Path output = directory.resolve("output");

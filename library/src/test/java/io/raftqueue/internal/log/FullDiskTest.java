@@ -57,6 +57,7 @@ class FullDiskTest {
      * have filled.
      */
     @Test
+    @Tag("gate")
     void essentialWritesNeverLackSpace() {
         SimulatedDisk disk = new SimulatedDisk().capacity(6 << 20);
         LogFixture f = LogFixture.open(disk, OPTIONS.withSegmentBytes(128 << 10), LogQueueModel.BODIES);

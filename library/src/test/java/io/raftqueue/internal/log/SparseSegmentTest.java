@@ -90,6 +90,7 @@ class SparseSegmentTest {
 
     /** The run creates a sparse segment, replaces one, and leaves one early. */
     @Test
+    @Tag("gate")
     void durableEntriesSurviveAPowerCutAtEveryOperation() {
         var random = new Random(1);
         boolean finished = false;

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests callers and their messages when a handle or the node is closed, or the node fails. */
@@ -116,6 +117,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     }
 
     @Test
+    @Tag("gate")
     void closedHandleWaitsAtMostTheCallTimeout() {
         RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
         queue.send("late");

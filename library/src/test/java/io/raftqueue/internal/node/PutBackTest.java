@@ -25,6 +25,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -275,6 +276,7 @@ class PutBackTest {
 
     /** Without a leader the messages cannot be returned, and the node does not wait forever. */
     @Test
+    @Tag("gate")
     void failedPutBackIsOutcomeUnknown() {
         queue.sendAll(messages(MORE_THAN_THREADS));
         List<CompletableFuture<String>> handled = slowHandlers(MORE_THAN_THREADS);

@@ -73,6 +73,7 @@ class StalledEngineTest {
     }
 
     @Test
+    @Tag("gate")
     void callsTimeOutAndAreNotAppliedLater() {
         RaftQueue<byte[]> shortTimeout = queue.withTimeout(Duration.ofMillis(300));
         List<CompletableFuture<?>> calls = List.of(

@@ -24,6 +24,7 @@ class LeaseSimulationTest {
     }
 
     @Test
+    @Tag("gate")
     void leasesAreExclusiveAndNothingIsDuplicatedOrLost() {
         NodeCampaign c =
                 NodeCampaign.run(FIRST_SEED, SCHEDULES, o -> !o.violations().isEmpty(), this::schedule);

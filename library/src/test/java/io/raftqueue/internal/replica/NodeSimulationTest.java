@@ -46,6 +46,7 @@ class NodeSimulationTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
+    @Tag("gate")
     void nodesUpholdGuaranteesBesideOlderReleases(int voters) {
         var mixes = new MixedEngines(voters);
         assertGuarantees("mixed", voters, mixes::of);

@@ -180,6 +180,7 @@ class PutBackScenariosTest {
      * Queued messages stay readable on every member after any mix of takes, returns, snapshots, power cuts and outages.
      */
     @Test
+    @Tag("gate")
     void queuedMessagesStayReadableUnderRandomFaults() {
         for (long seed = 1; seed <= 3; seed++) {
             new PutBackScenariosTest().simulate(new Random(seed), "seed " + seed);

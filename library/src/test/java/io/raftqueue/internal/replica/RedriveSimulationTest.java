@@ -21,6 +21,7 @@ class RedriveSimulationTest {
 
     @ParameterizedTest
     @CsvSource({"MIXED, 2", "LARGE, 6", "MANY, 6", "TENANTS, 6"})
+    @Tag("gate")
     void redrivesRunsAndCleaningHoldUnderFaults(Shape shape, int share) {
         var completed = new AtomicInteger();
         var rewrites = new AtomicInteger();

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -94,6 +95,7 @@ class SecureCommandsTest {
     @Test
     @Timeout(120)
     @DisabledOnOs(OS.WINDOWS)
+    @Tag("gate")
     void workRereadsItsTokenFile() throws Exception {
         Path access = directory.resolve("access.txt");
         Path token = directory.resolve("shop.token");

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,7 @@ class RequestBodyTest {
     }
 
     @Test
+    @Tag("gate")
     void bodyThatKeepsArrivingMayTakeLongerThanTheTimeout() throws Exception {
         Duration timeout = Duration.ofSeconds(2);
         server.close();

@@ -6,6 +6,7 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
@@ -14,6 +15,7 @@ import software.amazon.awssdk.services.sqs.model.Message;
 
 class SqsFailoverTest {
     @Test
+    @Tag("gate")
     void sendThatTheSdkRetriesOnANewLeaderIsStoredOnce() throws InterruptedException {
         try (var cluster = new SqsCluster(3, null)) {
             int leader = cluster.nodes.leader();

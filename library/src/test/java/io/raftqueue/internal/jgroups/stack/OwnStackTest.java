@@ -150,6 +150,7 @@ class OwnStackTest {
     }
 
     @Test
+    @Tag("gate")
     void forksShareTheApplicationsChannels() throws Exception {
         var received = new LinkedBlockingQueue<String>();
         for (int node = 1; node <= 3; node++) {

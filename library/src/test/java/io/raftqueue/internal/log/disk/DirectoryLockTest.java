@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ class DirectoryLockTest {
     }
 
     @Test
+    @Tag("gate")
     void secondApplicationIsRejectedAndLockIsKept(@TempDir Path directory) throws Exception {
         try (URLClassLoader one = application();
                 URLClassLoader two = application()) {

@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +158,7 @@ class ClosingWhileFailingTest {
 
     /** A concurrent caller must see a failure, not a closed node. */
     @Test
+    @Tag("gate")
     void callRacingWithFailureReportsFailure() {
         Set<Class<?>> exceptionTypes = ConcurrentHashMap.newKeySet();
         for (int round = 0; round < ROUNDS; round++) {

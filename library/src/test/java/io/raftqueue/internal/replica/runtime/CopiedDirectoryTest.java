@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ class CopiedDirectoryTest {
     }
 
     @Test
+    @Tag("gate")
     void copyIsRejectedAndOriginalKeepsMembership() throws IOException {
         try (ReplicasFixture cluster = new ReplicasFixture(directory, 3)) {
             int copied = cluster.follower();

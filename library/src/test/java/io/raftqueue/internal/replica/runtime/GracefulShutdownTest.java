@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class GracefulShutdownTest {
     }
 
     @Test
+    @Tag("gate")
     void closeWaitsForTheTransfer() {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             LeaderShutdown.assertGraceful(cluster, leader -> stopWhileFollowersPause(cluster, leader, 0));

@@ -28,6 +28,7 @@ import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -149,6 +150,7 @@ class RaftHandleTest {
     }
 
     @Test
+    @Tag("gate")
     void listenerOfADeposedLeaderSeesThatItNoLongerLeads() {
         try (var cluster = new ReplicasFixture(directory, 2)) {
             RaftHandle handle = handle(cluster, cluster.awaitLeader());
