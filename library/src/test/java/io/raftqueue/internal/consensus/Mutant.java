@@ -43,10 +43,12 @@ public enum Mutant {
             "E3", change("BuiltInEngine", "r.granted() && r.term() == server.term()", "r.granted()")),
     USES_THE_COMMITTED_CONFIGURATION(
             "E5",
+            change("Server", "return configurations.newest();", "return configurations.atOrOldest(commitIndex);"),
             change(
-                    "Server",
-                    "return configurations.newest();",
-                    "return configurations.at(Math.max(commitIndex, configurations.oldestIndex()));")),
+                    "Configurations",
+                    "Configuration at(long index) {",
+                    "Configuration atOrOldest(long index) { return byIndex.isEmpty() ? null"
+                            + " : at(Math.max(index, byIndex.firstKey())); } Configuration at(long index) {")),
     CHANGES_CONFIGURATION_AT_ANY_TIME(
             "E5",
             change("ConfigurationChange", "change.checkLeaderReady();", ""),
