@@ -96,7 +96,10 @@ final class ConnectionLimiter {
         if (!idleSince.remove(idlest, since)) {
             return evictIdlest(); // a request arrived in the meantime
         }
-        IoUtils.safeClose(idlest);
+        // Closing ends the current exchange. On another thread, that races with its start, and can leak its request
+        // slot.
+        StreamConnection evicted = idlest;
+        evicted.getIoThread().execute(() -> IoUtils.safeClose(evicted));
         return true;
     }
 
