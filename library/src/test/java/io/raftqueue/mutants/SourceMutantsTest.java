@@ -87,13 +87,13 @@ class SourceMutantsTest {
                 "node.PutBackTest#aSecondCloseWaitsForTheFirst",
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_ARE_NOT_EXTENDED(
-                "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
+                "node.WorkerExtensionsTest#theShortestLeaseLastsAsLongAsItsHandler",
                 change("node/worker/WorkerMachine", "held.addAll(task.invocation().messages);", "held.size();")),
         STARTING_NODE_REJECTS_VALID_RECEIPTS(
                 "node.LeasesTest#restartedMemberAcceptsExistingReceipts",
                 change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
         UNLIMITED_MAX_RUN_OVERFLOWS(
-                "node.WorkerTest#aHandlerMayTakeForever",
+                "node.WorkerExtensionsTest#aHandlerMayTakeForever",
                 change("node/worker/WorkerMachine", "Calls.nanos(options.maxRun())", "options.maxRun().toNanos()")),
         POISON_MESSAGE_DEAD_LETTERS_ITS_BATCH(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
@@ -190,7 +190,7 @@ class SourceMutantsTest {
                 change(
                         "replica/status/Readiness",
                         "if (probeSucceededRecently(now)) {",
-                        "if (f.appliedIndex() == f.commitIndex()) {")),
+                        "if (f.log().appliedIndex() == f.log().commitIndex()) {")),
         LOG_IS_NOT_RETAINED_FOR_ABSENT_MEMBER(
                 "log.SpaceAmplificationTest#logIsRetainedForLaggingMember",
                 change("log/Reclaimer", "return freeSpace <= 0 ? 0 :", "return freeSpace != 0 ? 0 :")),
