@@ -150,7 +150,10 @@ class ClientBehindBalancerTest {
     void rejectionOfARepeatedRequestIsNotReportedAsNotApplied() {
         balancer.rule = (connection, request) -> {
             byte[] unused = forward(connection, request);
-            fixture.replica.leaderless(true);
+            // Only once, or a retry that is still in this rule would undo the recovery below.
+            if (requests.incrementAndGet() == 1) {
+                fixture.replica.leaderless(true);
+            }
             return forward(connection, request);
         };
         RaftQueue<String> impatient = queue.withTimeout(Duration.ofSeconds(2));
