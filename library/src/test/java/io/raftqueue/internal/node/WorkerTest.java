@@ -36,7 +36,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -129,7 +128,6 @@ class WorkerTest {
     }
 
     @Test
-    @Tag("gate")
     void anIdleWorkerHasNoThread() {
         RaftQueue<String> seldom = fixture.queue("seldom", PayloadCodec.string());
         try (Worker worker = seldom.subscribe(
@@ -484,7 +482,6 @@ class WorkerTest {
 
     /** Sends SIGTERM while the program is joining its worker. */
     @Test
-    @Tag("gate")
     void sigtermDrainsRunningHandlers(@TempDir Path directory) throws Exception {
         mode.assumeMember("the program has a node of its own");
         Path output = directory.resolve("said");
