@@ -36,8 +36,8 @@ final class HandleState {
         lifecycle.beginClose(); // every caller runs all steps, so that each returns only after the workers have stopped
         node.workers.close(lifecycle);
         lifecycle.stop(this::closedException);
-        node.consumers.onHandleClosed(lifecycle, queue, this::closedException);
-        node.outcomes.stop(lifecycle::equals, this::closedException);
+        node.consumers.onHandleClosed(lifecycle, this::closedException);
+        node.outcomes.stop(lifecycle, this::closedException);
         lifecycle.finishClose();
         afterClose.run();
     }

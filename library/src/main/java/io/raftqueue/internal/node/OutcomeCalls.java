@@ -6,16 +6,14 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.OutcomeSource.Report;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -30,8 +28,8 @@ final class OutcomeCalls {
 
     private final ReplicatedNode node;
 
-    /** Each call that has not ended, with the lifecycle of its queue handle. */
-    private final Map<CompletableFuture<Report>, Lifecycle> open = new ConcurrentHashMap<>();
+    /** The calls that have not ended, by the lifecycle of their queue handle. */
+    private final ByOwner<CompletableFuture<Report>> open = new ByOwner<>();
 
     OutcomeCalls(ReplicatedNode node) {
         this.node = node;
@@ -55,14 +53,13 @@ final class OutcomeCalls {
                 queue.name(), report, node.backend.supports(Feature.OUTCOMES), queue.payloads.resultCodecs());
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // calls are compared by identity
     private CompletableFuture<Report> start(
             ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Duration wait) {
         long end = node.deadline(wait);
         long firstDeadline = wait.compareTo(queue.timeout()) > 0 ? end : queue.deadline();
         var call = new CompletableFuture<Report>();
-        open.put(call, handle);
-        Calls.whenDone(call, (report, failure) -> open.remove(call));
+        open.add(handle, call);
+        Calls.whenDone(call, (report, failure) -> open.remove(handle, call));
         CompletableFuture<Report> first = Calls.start(() -> {
             queue.checkOpen(); // only now, because closing sets its flag first and then looks for calls
             return node.outcomeSource().findOutcome(lookup, firstDeadline);
@@ -117,12 +114,13 @@ final class OutcomeCalls {
         }
     }
 
-    /** Fails the calls of the matching handles, which must already refuse new ones. */
-    void stop(Predicate<Lifecycle> handles, Supplier<RuntimeException> exception) {
-        open.forEach((call, handle) -> {
-            if (handles.test(handle)) {
-                call.completeExceptionally(exception.get());
-            }
-        });
+    /** Fails the calls of a handle, which must already refuse new ones. */
+    void stop(Lifecycle handle, Supplier<RuntimeException> exception) {
+        open.of(handle).forEach(call -> call.completeExceptionally(exception.get()));
+    }
+
+    /** Fails the calls of all handles. */
+    void stopAll(Supplier<RuntimeException> exception) {
+        open.all().forEach(call -> call.completeExceptionally(exception.get()));
     }
 }

@@ -610,7 +610,7 @@ public abstract class ReplicatedNode implements InternalNode {
                 workers.closeAll();
             }
             lifecycle.stop(exception);
-            outcomes.stop(handle -> true, exception);
+            outcomes.stopAll(exception);
             whenClosed.forEach(Runnable::run);
             consumers.stop(exception);
 
@@ -638,7 +638,7 @@ public abstract class ReplicatedNode implements InternalNode {
                 "node " + configuredId + " stopped after a fatal error: " + cause + "; close it, and check its log",
                 cause);
         lifecycle.stop(exception);
-        outcomes.stop(handle -> true, exception);
+        outcomes.stopAll(exception);
         Calls.whenDone(started, (callers, never) -> {
             callers.stop(exception);
             callers.abandon(exception);

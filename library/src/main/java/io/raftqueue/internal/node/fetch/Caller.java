@@ -37,8 +37,10 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** Removes this caller from the wait queue, and returns messages that are in flight to it. */
     volatile Runnable onWithdraw = () -> {};
 
-    // The mutable fields below belong to the WaitingCallers that this caller entered, and are accessed under its lock.
-    // @GuardedBy cannot name that lock, because a caller has no reference to it.
+    /** The wait queue that this caller has entered. */
+    volatile @Nullable WaitingCallers waitQueue;
+
+    // The mutable fields below belong to that wait queue, and are accessed under its lock.
 
     /** Whether the caller waits for a message to arrive. If not, it wants an available message or an empty result. */
     boolean waiting;

@@ -65,8 +65,9 @@ final class FetchCommands {
         HeaderSizes headers = consumers.backend.headerSizes();
         int requested = headers.limit(queue, bounded ? wanted : (int) Math.min(wanted, available), mode.leases());
         long singleMessageBytes = Math.max(1, Math.min(consumers.maxMessageBytes, availableBytes));
-        long allMessagesBytes =
-                requested > available ? MAX_BYTES : Math.min(MAX_BYTES, availableBytes + margin(requested));
+        long allMessagesBytes = requested > available && consumers.memory.isPlentiful()
+                ? MAX_BYTES
+                : Math.min(MAX_BYTES, availableBytes + margin(requested));
         long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
         long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, callers);
         if (bytes == 0) {

@@ -2,20 +2,33 @@ package io.raftqueue.internal.node.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.HeapShare;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory that a node uses for fetched messages that have not yet reached their callers. Memory is reserved
  * before each fetch, so slow callers cause backpressure and the messages stay in their queue.
  */
 public final class FetchedBytes {
+    /** A wait queue that was denied this many bytes. */
+    private record Denied(WaitingCallers callers, long bytes, long sequence) {}
+
+    private final WakeLoop wakeLoop = new WakeLoop(this::wakeWhileMemoryIsFree);
     private final long limit;
     private final HeapShare heap;
 
     @GuardedBy("this")
-    private final Set<WaitingCallers> waiters = new LinkedHashSet<>();
+    private final Map<WaitingCallers, Denied> waiters = new LinkedHashMap<>();
+
+    @GuardedBy("this")
+    private final TreeSet<Denied> smallestFirst =
+            new TreeSet<>(Comparator.comparingLong(Denied::bytes).thenComparingLong(Denied::sequence));
+
+    @GuardedBy("this")
+    private long denials;
 
     @GuardedBy("this")
     private long used;
@@ -32,15 +45,34 @@ public final class FetchedBytes {
      * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
     synchronized long reserve(long min, long max, WaitingCallers callers) {
-        long free = Math.min(limit - used, heap.budget().free());
-        if (free < min && used > 0) {
-            waiters.add(callers);
+        if (!fits(min)) {
+            var denied = new Denied(callers, min, ++denials);
+            Denied earlier = waiters.put(callers, denied);
+            if (earlier != null) {
+                smallestFirst.remove(earlier);
+            }
+            smallestFirst.add(denied);
             return 0;
         }
-        long reserved = Math.min(max, Math.max(min, free / 2));
+        long reserved = Math.min(max, Math.max(min, free() / 2));
         used += reserved;
         heap.add(reserved);
         return reserved;
+    }
+
+    @GuardedBy("this")
+    private long free() {
+        return Math.min(limit - used, heap.budget().free());
+    }
+
+    @GuardedBy("this")
+    private boolean fits(long bytes) {
+        return used <= 0 || free() >= bytes;
+    }
+
+    /** Whether so much is free that a fetch may also reserve memory for messages that are not known to exist. */
+    synchronized boolean isPlentiful() {
+        return used <= free();
     }
 
     synchronized boolean isExhausted() {
@@ -55,7 +87,7 @@ public final class FetchedBytes {
 
     /** Must be called outside the locks of {@link WaitingCallers}, because it resumes those that were denied memory. */
     void release(long bytes) {
-        List<WaitingCallers> toResume;
+
         synchronized (this) {
             long released = Math.min(bytes, used); // it may have been reserved before a reset
             used -= released;
@@ -63,10 +95,26 @@ public final class FetchedBytes {
             if (waiters.isEmpty()) {
                 return;
             }
-            toResume = List.copyOf(waiters);
-            waiters.clear();
         }
-        toResume.forEach(WaitingCallers::reevaluate);
+        wakeLoop.run();
+    }
+
+    private void wakeWhileMemoryIsFree() {
+        for (Denied next = pollFitting(); next != null; next = pollFitting()) {
+            next.callers.reevaluate();
+        }
+    }
+
+    /** Prefers the oldest waiter, but a large fetch does not hold up small ones. */
+    private synchronized @Nullable Denied pollFitting() {
+        if (smallestFirst.isEmpty() || !fits(smallestFirst.first().bytes)) {
+            return null;
+        }
+        Denied oldest = waiters.values().iterator().next();
+        Denied next = fits(oldest.bytes) ? oldest : smallestFirst.first();
+        waiters.remove(next.callers);
+        smallestFirst.remove(next);
+        return next;
     }
 
     /** Forgets all reservations, because their owners were discarded. */
@@ -74,6 +122,7 @@ public final class FetchedBytes {
         heap.add(-used);
         used = 0;
         waiters.clear();
+        smallestFirst.clear();
     }
 
     synchronized long used() {

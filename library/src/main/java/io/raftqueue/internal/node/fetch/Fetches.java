@@ -21,6 +21,9 @@ final class Fetches {
     /** The number of messages requested by the fetches that do not wait. */
     int messages;
 
+    /** The number of available messages that the fetches were proposed for. Other wait queues are not woken for them. */
+    long claimed;
+
     /**
      * The number of cancelled fetches that may still return messages. Until they are resolved, no caller gets an empty
      * result.
@@ -43,6 +46,9 @@ final class Fetches {
 
         /** The number of messages requested. */
         int messages;
+
+        /** Its part of {@link Fetches#claimed}. */
+        long claim;
 
         /** The sequence number of the newest caller when it was proposed. */
         final long lastCaller;
@@ -98,6 +104,7 @@ final class Fetches {
     void add(Fetch fetch) {
         fetch.inFlight = true;
         inFlight.add(fetch);
+        claimed += fetch.claim;
         callers += fetch.callers.size();
         messages += fetch.waits ? 0 : fetch.messages;
         waiting += fetch.waits ? 1 : 0;
@@ -109,6 +116,7 @@ final class Fetches {
             return false;
         }
         fetch.inFlight = false;
+        claimed -= fetch.claim;
         callers -= fetch.callers.size();
         messages -= fetch.waits ? 0 : fetch.messages;
         waiting -= fetch.waits ? 1 : 0;

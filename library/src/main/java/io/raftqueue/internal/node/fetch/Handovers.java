@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 final class Handovers {
     private final WaitingCallers callers;
     private final LocalConsumers consumers;
+    private final QueueConsumers.Member totals;
 
     @GuardedBy("callers")
     private final Map<Caller<?>, List<FetchedMessage>> offered = new LinkedHashMap<>();
@@ -28,7 +29,8 @@ final class Handovers {
     @GuardedBy("callers")
     private int returning;
 
-    Handovers(WaitingCallers callers, LocalConsumers consumers) {
+    Handovers(WaitingCallers callers, LocalConsumers consumers, QueueConsumers.Member totals) {
+        this.totals = totals;
         this.callers = callers;
         this.consumers = consumers;
     }
@@ -36,6 +38,7 @@ final class Handovers {
     void offer(Caller<?> caller, List<FetchedMessage> messages, List<Runnable> outside) {
         synchronized (callers) {
             offered.put(caller, messages);
+            totals.addInFlight(messages.size());
             outside.add(() -> caller.completionExecutor.execute(() -> {
                 if (!caller.accept(messages, () -> onHandedOver(caller, messages))) {
                     callers.leave(caller);
@@ -45,9 +48,7 @@ final class Handovers {
     }
 
     private void onHandedOver(Caller<?> caller, List<FetchedMessage> messages) {
-        synchronized (callers) {
-            offered.remove(caller);
-        }
+        withdrawOffer(caller);
         consumers.memory.release(FetchedMessage.size(messages)); // before the callbacks, which may fetch more
     }
 
@@ -64,7 +65,11 @@ final class Handovers {
     List<FetchedMessage> withdrawOffer(Caller<?> caller) {
         synchronized (callers) {
             List<FetchedMessage> messages = offered.remove(caller);
-            return messages == null ? List.of() : messages;
+            if (messages == null) {
+                return List.of();
+            }
+            totals.addInFlight(-messages.size());
+            return messages;
         }
     }
 
@@ -84,10 +89,12 @@ final class Handovers {
                 return;
             }
             returning += messages.size();
+            totals.addInFlight(messages.size());
             outside.add(consumers.returns.putBack(messages, returned -> {
                 consumers.memory.release(FetchedMessage.size(messages));
                 synchronized (callers) {
                     returning -= messages.size();
+                    totals.addInFlight(-messages.size());
                 }
                 callers.reevaluate();
                 done.accept(returned);
@@ -110,6 +117,7 @@ final class Handovers {
                 Caller<?> caller = entry.getKey();
                 if (caller.decide()) { // otherwise it is concurrently accepting them or withdrawing
                     all.remove();
+                    totals.addInFlight(-entry.getValue().size());
                     recalled.add(caller);
                     putBack(entry.getValue(), outside, returned -> failRecalled(caller, returned ? failure : unknown));
                 }
@@ -144,12 +152,6 @@ final class Handovers {
     boolean isEmpty() {
         synchronized (callers) {
             return offered.isEmpty() && returning == 0 && recalled.isEmpty();
-        }
-    }
-
-    int messages() {
-        synchronized (callers) {
-            return returning + offered.values().stream().mapToInt(List::size).sum();
         }
     }
 }

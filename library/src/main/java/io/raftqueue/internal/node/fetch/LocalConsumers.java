@@ -2,11 +2,15 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.time.Clock;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -17,6 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +53,11 @@ public final class LocalConsumers {
     /** Keyed by queue name and fetch mode, so that the wait queues of one queue are adjacent. */
     final ConcurrentNavigableMap<String, WaitingCallers> waitQueues = new ConcurrentSkipListMap<>();
 
+    final Map<String, QueueConsumers> byQueue = new ConcurrentHashMap<>();
+
+    /** The callers that began with a wait for a message, and are not done. */
+    final ByOwner<Caller<?>> waitingByHandle = new ByOwner<>();
+
     /** Terminates the queue name in a key. It is not a legal character in names. */
     private static final char SEPARATOR = '!';
 
@@ -73,10 +83,27 @@ public final class LocalConsumers {
         this.maxMessageBytes = maxMessageBytes;
         this.memory = memory;
         this.returns = new Returns(backend, timer, lifecycle);
-        backend.onArrival(queue -> waitQueuesOf(queue).forEach(WaitingCallers::reevaluate));
+        backend.onArrival(this::wake);
         if (client != null) {
             client.onRejection((queue, reason) -> waitQueuesOf(queue).forEach(callers -> callers.onRejection(reason)));
         }
+    }
+
+    private void wake(String queue) {
+        QueueConsumers waiting = byQueue.get(queue);
+        if (waiting != null) {
+            waiting.wake();
+        }
+    }
+
+    /** Lets a new wait queue take turns with the others of its queue. */
+    QueueConsumers.Member join(String queue, WaitingCallers callers, boolean leases) {
+        QueueConsumers.Member member = null;
+        while (member == null) {
+            member = byQueue.computeIfAbsent(queue, name -> new QueueConsumers(name, this))
+                    .join(callers, leases);
+        }
+        return member;
     }
 
     private Collection<WaitingCallers> waitQueuesOf(String queue) {
@@ -97,7 +124,8 @@ public final class LocalConsumers {
 
     /** Returns the number of callers that have no result from this queue yet. */
     public int callerCount(String queue) {
-        return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::size).sum();
+        QueueConsumers waiting = byQueue.get(queue);
+        return waiting == null ? 0 : waiting.callers();
     }
 
     /** Applies {@code action} to a wait queue, and retries with a new one if it was just retired. */
@@ -118,7 +146,13 @@ public final class LocalConsumers {
                 waitQueues.values().removeIf(WaitingCallers::retire);
                 sweepAt = Math.max(64, 2 * waitQueues.size());
             }
-            callers = waitQueues.computeIfAbsent(key, name -> new WaitingCallers(queue, mode, this));
+            var created = new WaitingCallers(queue, mode, this);
+            callers = waitQueues.putIfAbsent(key, created);
+            if (callers == null) {
+                callers = created;
+            } else {
+                created.retire();
+            }
         }
     }
 
@@ -136,13 +170,15 @@ public final class LocalConsumers {
     }
 
     /** Fails the waiting callers of a closed handle. */
-    public void onHandleClosed(Lifecycle handle, String queue, Supplier<RuntimeException> reason) {
-        waitQueuesOf(queue)
-                .forEach(callers -> callers.stop(caller -> caller.waiting && caller.owner == handle, reason));
+    public void onHandleClosed(Lifecycle handle, Supplier<RuntimeException> reason) {
+        waitingByHandle.of(handle).stream()
+                .collect(Collectors.groupingBy(caller -> Objects.requireNonNull(caller.waitQueue)))
+                .forEach((waitQueue, callers) -> waitQueue.stopWaiting(callers, reason));
     }
 
     public int inFlight(String queue) {
-        return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::inFlight).sum();
+        QueueConsumers waiting = byQueue.get(queue);
+        return waiting == null ? 0 : waiting.inFlight();
     }
 
     /** Waits up to {@code nanos} until the messages of cancelled callers are back in the queue. Ignores interrupts. */
@@ -206,6 +242,7 @@ public final class LocalConsumers {
             discarded.remove();
         }
         waitQueues.values().removeIf(WaitingCallers::retire);
+        byQueue.values().forEach(QueueConsumers::wake); // new callers may have left messages to discarded fetches
     }
 
     /** Fails all callers, because the backend no longer responds. */

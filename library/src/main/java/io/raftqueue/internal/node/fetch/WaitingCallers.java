@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>Each event {@linkplain #change changes} the state under one lock, and {@link #advance} then serves the callers
- * that have nothing in flight. Futures are completed, and user code runs, outside the lock. Only closing a handle or
+ * that have nothing in flight. Futures are completed, and user code runs, outside the lock. Only closing
  * the node, or a lost response, iterates over all callers.
  */
 final class WaitingCallers {
@@ -54,6 +54,7 @@ final class WaitingCallers {
     private final String queue;
     private final FetchMode mode;
     private final LocalConsumers consumers;
+    private final QueueConsumers.Member turns;
 
     @GuardedBy("this")
     private final CallerQueue waitQueue = new CallerQueue();
@@ -96,7 +97,8 @@ final class WaitingCallers {
         this.consumers = consumers;
         this.fetches = new Fetches(consumers.memory);
         this.commands = new FetchCommands(queue, mode, consumers);
-        this.handovers = new Handovers(this, consumers);
+        this.turns = consumers.join(queue, this, mode.leases());
+        this.handovers = new Handovers(this, consumers, turns);
         this.deadlines = new Deadlines(consumers.timer, consumers.clock, this::handleTimeout);
         this.failures = new CallerFailures(queue, consumers);
     }
@@ -110,6 +112,11 @@ final class WaitingCallers {
     }
 
     private synchronized void onEnter(Caller<?> caller, long waitNanos, List<Runnable> outside) {
+        caller.waitQueue = this;
+        if (waitNanos > 0) { // first, because closing a handle sets its flag and then looks for callers
+            consumers.waitingByHandle.add(caller.owner, caller);
+            Calls.whenDone(caller, (result, failure) -> consumers.waitingByHandle.remove(caller.owner, caller));
+        }
         Supplier<RuntimeException> ended = caller.owner.rejection();
         Supplier<RuntimeException> rejection = ended != null ? ended : consumers.lifecycle.rejection();
         if (rejection != null) {
@@ -131,6 +138,7 @@ final class WaitingCallers {
         if (waitQueue.size == 0 && !isFetching()) {
             retired = true;
             deadlines.stop();
+            turns.leave();
         }
         return retired;
     }
@@ -144,6 +152,7 @@ final class WaitingCallers {
         synchronized (this) {
             retired = true;
             deadlines.stop();
+            turns.leave();
             inFlight = fetches.results();
         }
         inFlight.forEach(result -> result.cancel(false));
@@ -191,7 +200,10 @@ final class WaitingCallers {
                 fetches.cancelWaiting(outside);
                 cover(outside);
             }
+            // First, or a message that arrives after the stats were read would not wake this wait queue.
+            turns.update(waitQueue, fetches.claimed, outside);
             advance(outside);
+            turns.update(waitQueue, fetches.claimed, outside);
         }
         for (Runnable action : outside) {
             try {
@@ -314,6 +326,7 @@ final class WaitingCallers {
         if (noMemory) {
             return;
         }
+        fetch.claim = mode.isPipelined() ? 1 : Math.min(available, fetch.messages);
         track(fetch, outside);
     }
 
@@ -676,13 +689,25 @@ final class WaitingCallers {
             Caller<?> caller = next;
             next = caller.next;
             if (filter.test(caller)) {
-                caller.stopReason = reason;
-                if (caller.waiting) {
-                    endWait(caller, now, outside);
-                } else if (!waitQueue.isCovered(caller)) {
-                    uncovered(caller, outside);
-                }
+                stopCaller(caller, reason, now, outside);
             }
+        }
+    }
+
+    /** Like {@link #stop}, for those of these callers that still wait for a message. */
+    void stopWaiting(List<Caller<?>> callers, Supplier<RuntimeException> reason) {
+        change(outside -> callers.stream()
+                .filter(caller -> caller.enqueued && caller.waiting)
+                .forEach(caller -> stopCaller(caller, reason, consumers.clock.nanoTime(), outside)));
+    }
+
+    private synchronized void stopCaller(
+            Caller<?> caller, Supplier<RuntimeException> reason, long now, List<Runnable> outside) {
+        caller.stopReason = reason;
+        if (caller.waiting) {
+            endWait(caller, now, outside);
+        } else if (!waitQueue.isCovered(caller)) {
+            uncovered(caller, outside);
         }
     }
 
@@ -709,10 +734,6 @@ final class WaitingCallers {
         return !mode.leases() && !fetches.isEmpty();
     }
 
-    synchronized int size() {
-        return waitQueue.size;
-    }
-
     String queue() {
         return queue;
     }
@@ -736,10 +757,5 @@ final class WaitingCallers {
             first = waitQueue.first;
         }
         handovers.abandon(() -> failures.unknown(reason), outside);
-    }
-
-    /** Returns the number of messages that were removed but not yet handed over or returned. */
-    synchronized int inFlight() {
-        return handovers.messages();
     }
 }

@@ -6,6 +6,7 @@
  *   <li>{@code WaitingCallers}: the event handling for one wait queue. Its parts are {@code CallerQueue} (the order of
  *       callers), {@code Fetches} (the commands in flight), {@code Deadlines}, {@code CallerFailures} (why a caller got
  *       nothing) and {@code Handovers} (messages that left the queue and have not reached a caller).
+ *   <li>{@code QueueConsumers}: wakes the wait queues of one queue in turn, and only as many as there are messages for.
  *   <li>{@code FetchCommands}: builds a command within the memory limit ({@code FetchedBytes}), and turns its result
  *       into {@code FetchedMessage}s.
  *   <li>{@code Returns}: returns messages that reached no caller to their original positions.
@@ -23,6 +24,7 @@
  *       {@code ManyCallersStressTest}, {@code CallersOnCloseTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
  *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
+ *   <li>The work for a message, or for a caller that leaves, does not grow with the callers: {@code WakeUpsTest}.
  *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterLeasesTest}.
  * </ul>
  */

@@ -4,10 +4,10 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.Clock;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +41,7 @@ public final class Workers {
     private final ThreadLocal<@Nullable HandlerContext> current = new ThreadLocal<>();
 
     private final Map<HandlingWorker<?>, Lifecycle> owners = new ConcurrentHashMap<>();
+    private final ByOwner<HandlingWorker<?>> byOwner = new ByOwner<>();
 
     private final Set<BooleanSupplier> idleChecks = ConcurrentHashMap.newKeySet();
 
@@ -82,6 +82,7 @@ public final class Workers {
             Lifecycle owner,
             Supplier<@Nullable Supplier<RuntimeException>> closing) {
         var worker = new HandlingWorker<>(source, this, options, work);
+        byOwner.add(owner, worker);
         owners.put(worker, owner);
         // Check only now, because closing sets its flag first and then looks for workers.
         Supplier<RuntimeException> rejection = closing.get();
@@ -122,7 +123,10 @@ public final class Workers {
 
     /** Called when the worker is closed and its last handler has returned. */
     void remove(HandlingWorker<?> worker) {
-        owners.remove(worker);
+        Lifecycle owner = owners.remove(worker);
+        if (owner != null) {
+            byOwner.remove(owner, worker);
+        }
     }
 
     /** Whether this thread runs a handler. Closing waits for handlers, so they must not wait for it. */
@@ -173,23 +177,17 @@ public final class Workers {
 
     /** Closes the workers of one owner. They drain at the same time. */
     public void close(Lifecycle owner) {
-        closeIf(owner::equals);
+        closeTogether(byOwner.of(owner));
     }
 
     /** Closes all workers. They drain at the same time. */
     public void closeAll() {
-        closeIf(owner -> true);
+        closeTogether(List.copyOf(owners.keySet()));
         threads.close();
     }
 
-    private void closeIf(Predicate<Lifecycle> filter) {
-        List<HandlingWorker<?>> closing = new ArrayList<>();
-        owners.forEach((worker, owner) -> {
-            if (filter.test(owner)) {
-                worker.stop();
-                closing.add(worker);
-            }
-        });
+    private static void closeTogether(List<HandlingWorker<?>> closing) {
+        closing.forEach(HandlingWorker::stop);
         closing.forEach(HandlingWorker::close);
     }
 }

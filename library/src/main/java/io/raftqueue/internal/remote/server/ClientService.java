@@ -88,6 +88,11 @@ public final class ClientService implements ClientEndpoint {
         return waiting.waitsFor(queue);
     }
 
+    /** Returns the number of waits of Java clients for a message of the queue. */
+    public int waitingClients(String queue) {
+        return waiting.count(queue);
+    }
+
     /** Returns the deadline for a call to the backend that starts now. */
     static long deadline(QueueBackend backend) {
         return backend.clock().nanoTime() + TIMEOUT_NANOS;

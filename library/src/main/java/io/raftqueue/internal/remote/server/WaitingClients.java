@@ -6,11 +6,12 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -73,7 +74,7 @@ final class WaitingClients {
         /** The value is {@link Watch#leases}. */
         final Map<Waiter, Boolean> waiting = new LinkedHashMap<>();
 
-        final ArrayDeque<Turn> turns = new ArrayDeque<>(2);
+        final Set<Turn> turns = new LinkedHashSet<>(2);
         long claimed;
     }
 
@@ -91,6 +92,11 @@ final class WaitingClients {
 
     boolean waitsFor(String queue) {
         return waitQueues.containsKey(queue);
+    }
+
+    synchronized int count(String queue) {
+        WaitQueue waitQueue = waitQueues.get(queue);
+        return waitQueue == null ? 0 : waitQueue.waiting.size();
     }
 
     /** Adds a waiter, unless it has already left. */

@@ -362,6 +362,8 @@ final class CallersScenario {
         assertThat(callers).as("every wait ends").allMatch(item -> item.ended);
         consumers.waitQueues.values().removeIf(WaitingCallers::retire);
         assertThat(consumers.waitQueues).isEmpty();
+        assertThat(consumers.byQueue).isEmpty();
+        assertThat(consumers.waitingByHandle.all()).isEmpty();
     }
 
     private void close() {

@@ -1,0 +1,168 @@
+package io.raftqueue.internal.node.fetch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The wait queues of one queue, of which each consumer name has its own. They take turns: a wait queue is woken only for
+ * messages that the fetches of the others will leave. Thread-safe.
+ */
+final class QueueConsumers {
+    private final String queue;
+    private final LocalConsumers consumers;
+    private final WakeLoop wakeLoop = new WakeLoop(this::wakeInTurn);
+
+    /** The wait queues with a caller for whom no fetch is in flight. The one that was woken last is at the end. */
+    @GuardedBy("this")
+    private final Set<Member> takers = new LinkedHashSet<>(2);
+
+    /** Like {@link #takers}. They are apart because a limit on leases does not hold back takes. */
+    @GuardedBy("this")
+    private final Set<Member> leasers = new LinkedHashSet<>(2);
+
+    @GuardedBy("this")
+    private long lastTurn;
+
+    @GuardedBy("this")
+    private int members;
+
+    @GuardedBy("this")
+    private long claimed;
+
+    @GuardedBy("this")
+    private int callers;
+
+    @GuardedBy("this")
+    private int inFlight;
+
+    QueueConsumers(String queue, LocalConsumers consumers) {
+        this.queue = queue;
+        this.consumers = consumers;
+    }
+
+    /** One wait queue, and what it adds to the totals. Its fields are accessed under the lock of its queue. */
+    final class Member {
+        private final WaitingCallers waitQueue;
+        private final Set<Member> line;
+        private long turn;
+        private long ownClaim;
+        private int ownCallers;
+        private int ownInFlight;
+        private boolean left;
+
+        private Member(WaitingCallers waitQueue, Set<Member> line) {
+            this.waitQueue = waitQueue;
+            this.line = line;
+        }
+
+        /**
+         * Records the state of the wait queue, and passes on the messages that it no longer claims.
+         *
+         * @param claim see {@link Fetches#claimed}
+         */
+        void update(CallerQueue waiting, long claim, List<Runnable> outside) {
+            synchronized (QueueConsumers.this) {
+                if (waiting.firstUncovered == null) {
+                    line.remove(this);
+                } else if (line.add(this)) {
+                    turn = ++lastTurn;
+                }
+                if (claim < ownClaim && members > 1) {
+                    outside.add(QueueConsumers.this::wake);
+                }
+                claimed += claim - ownClaim;
+                ownClaim = claim;
+                callers += waiting.size - ownCallers;
+                ownCallers = waiting.size;
+            }
+        }
+
+        void addInFlight(int messages) {
+            synchronized (QueueConsumers.this) {
+                if (!left) {
+                    ownInFlight += messages;
+                    inFlight += messages;
+                }
+            }
+        }
+
+        /** Removes a retired wait queue. Idempotent. */
+        void leave() {
+            synchronized (QueueConsumers.this) {
+                if (left) {
+                    return;
+                }
+                left = true;
+                line.remove(this);
+                claimed -= ownClaim;
+                callers -= ownCallers;
+                inFlight -= ownInFlight;
+                if (--members == 0) {
+                    consumers.byQueue.remove(queue, QueueConsumers.this);
+                }
+            }
+        }
+    }
+
+    /** Adds a wait queue. Returns null if this object was dropped with its last one. */
+    synchronized @Nullable Member join(WaitingCallers waitQueue, boolean leases) {
+        if (consumers.byQueue.get(queue) != this) {
+            return null;
+        }
+        members++;
+        return new Member(waitQueue, leases ? leasers : takers);
+    }
+
+    synchronized int callers() {
+        return callers;
+    }
+
+    /** Returns the number of messages that were removed but not yet handed over or returned. */
+    synchronized int inFlight() {
+        return inFlight;
+    }
+
+    /** Wakes as many wait queues as can proceed. Call it without locks. */
+    void wake() {
+        wakeLoop.run();
+    }
+
+    private void wakeInTurn() {
+        long newest;
+        synchronized (this) {
+            newest = lastTurn;
+        }
+        while (true) {
+            Member next = next(consumers.backend.cachedQueueStats(queue), newest);
+            if (next == null) {
+                return;
+            }
+            next.waitQueue.reevaluate();
+        }
+    }
+
+    /** Returns the longest waiting member that can proceed, unless its turn is later than {@code newest}. */
+    private synchronized @Nullable Member next(@Nullable ReplicatedQueueStats stats, long newest) {
+        Member taker = first(takers, FetchMode.ready(FetchMode.TAKE, stats));
+        Member leaser = first(leasers, FetchMode.ready(FetchMode.LEASE, stats));
+        Member next = taker == null || (leaser != null && leaser.turn < taker.turn) ? leaser : taker;
+        if (next == null || next.turn > newest) {
+            return null;
+        }
+        next.line.remove(next);
+        next.line.add(next);
+        next.turn = ++lastTurn;
+        return next;
+    }
+
+    @GuardedBy("this")
+    private @Nullable Member first(Set<Member> line, long available) {
+        // On a client, the callers of an empty queue have to renew their wait at the server.
+        boolean proceeds = available > claimed || (available == 0 && consumers.client != null);
+        return proceeds && !line.isEmpty() ? line.iterator().next() : null;
+    }
+}
