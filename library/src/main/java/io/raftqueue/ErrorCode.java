@@ -26,6 +26,8 @@ public enum ErrorCode {
     TOO_MANY_KEYS,
     /** The queue has its maximum number of running redrives. */
     TOO_MANY_REDRIVES,
+    /** The consumers that wait for the queue have used up their share of the node. Those of other queues can still wait. */
+    TOO_MANY_WAITS,
     /** The node or client has too much work in flight. */
     OVERLOADED,
     /** The client has exceeded the request rate of its token. */

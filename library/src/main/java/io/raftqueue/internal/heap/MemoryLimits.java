@@ -80,6 +80,11 @@ public record MemoryLimits(long heap) {
         return Math.min(heap / 4, Math.max(32 * MIB, heap / 8));
     }
 
+    /** What the connections of one HTTP server may hold however full the budget is, so that its queues can drain. */
+    public long connectionsInFullHeap() {
+        return heap / 64;
+    }
+
     /** See {@link LargeBatches}. It leaves room for a second copy of each, and for the node itself. */
     public long largeBatches() {
         return Math.max(0, heap - 48 * MIB) / 2;

@@ -134,7 +134,9 @@ record AdminRoutes(InternalNode node, InFlightRequests inFlight, AccessControl a
 
     private CompletableFuture<Response> metrics(Call call) {
         var exporter = new PrometheusExporter(node, inFlight.responseCounts(), accessControl.insecureRequests());
-        return reports.stream(call, PROMETHEUS, node::queues, exporter::pieces);
+        Gzip gzip = Gzip.isAcceptedBy(call) ? new Gzip() : null;
+        return reports.stream(call, PROMETHEUS, gzip, node::queues, exporter::pieces)
+                .thenApply(response -> response.with("Vary", "Accept-Encoding"));
     }
 
     private CompletableFuture<Response> snapshot(Call call) {

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.AccessControl;
@@ -26,6 +27,9 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
 
     /** One copy for the messages, and one for the serialized response. */
     private static final int COPIES = 2;
+
+    /** The heap of each queue that a request watches, with its entry among the waiters. */
+    private static final long WATCH_BYTES = 500;
 
     private static final String BYTES = "application/octet-stream";
 
@@ -55,7 +59,7 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
                 || request instanceof ClientRequest.AwaitLease
                 || request.waitMillis() > 0;
         if (longPoll) {
-            call.markLongPoll();
+            markLongPoll(call, request);
         }
         call.setTimeout(longPoll ? LONG_POLL_TIMEOUT : DEFAULT_TIMEOUT);
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
@@ -86,6 +90,18 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
             Response ok = Response.of(200, BYTES, bytes);
             return peerPort == null ? ok : ok.with(ClientRequest.PEER_PORT_HEADER, peerPort);
         });
+    }
+
+    private static void markLongPoll(Call call, ClientRequest request) {
+        if (request instanceof ClientRequest.Await await) {
+            List<String> queues =
+                    await.queues().stream().map(ClientRequest.Watch::queue).toList();
+            call.markLongPoll(queues, WATCH_BYTES * queues.size());
+        } else if (request instanceof ClientRequest.GetOutcomes get) { // the node charges its lookups itself
+            call.markLongPoll(get.lookups().stream().map(OutcomeLookup::queue).toList(), 0);
+        } else {
+            call.markLongPoll(((ClientRequest.AwaitLease) request).lease().queue());
+        }
     }
 
     private static int clientLevel(Call call) {

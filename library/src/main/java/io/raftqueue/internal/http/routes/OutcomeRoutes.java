@@ -63,7 +63,7 @@ record OutcomeRoutes(InternalNode node, QueueRoutes queues) {
     /** At a shutdown, the wait ends early with the current state. */
     private static CompletableFuture<MessageOutcome> await(
             Call call, RaftQueue<EncodedMessage> queue, Duration wait, Lookup lookup) {
-        call.markLongPoll();
+        call.markLongPoll(queue.name());
         CompletableFuture<MessageOutcome> waiting = lookup.start(queue, wait);
         Runnable disconnect = () -> waiting.completeExceptionally(
                 Problem.CLIENT_DISCONNECTED.reject(

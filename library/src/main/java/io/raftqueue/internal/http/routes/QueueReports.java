@@ -16,6 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the responses whose size grows with the number of queues. With many queues, they are built on one thread of
@@ -56,11 +57,13 @@ final class QueueReports {
     /**
      * Responds with a text about the queues, and holds only their stats and one chunk of it in memory.
      *
+     * @param gzip compresses the text, unless it is null
      * @param pieces receives the queues in batches, and returns the parts of the text
      */
     CompletableFuture<Response> stream(
             Call call,
             String contentType,
+            @Nullable Gzip gzip,
             Supplier<List<QueueStats>> queues,
             Function<List<List<QueueStats>>, List<Supplier<String>>> pieces) {
         return build(() -> {
@@ -70,10 +73,11 @@ final class QueueReports {
             if (!whole) {
                 call.responseMemory().take((long) STATS_BYTES * all.size() + 2L * CHUNK_LENGTH);
             }
-            Response response = Response.of(200, contentType, chunk(rest, whole ? Integer.MAX_VALUE : CHUNK_LENGTH));
+            Response first = Response.of(200, contentType, chunk(rest, whole ? Integer.MAX_VALUE : CHUNK_LENGTH, gzip));
+            Response response = gzip == null ? first : first.with("Content-Encoding", "gzip");
             return rest.hasNext()
-                    ? response.followedBy(
-                            () -> CompletableFuture.supplyAsync(() -> chunk(rest, CHUNK_LENGTH), reporter))
+                    ? response.followedBy(() -> CompletableFuture.supplyAsync(
+                            () -> rest.hasNext() ? chunk(rest, CHUNK_LENGTH, gzip) : new byte[0], reporter))
                     : response;
         });
     }
@@ -86,11 +90,12 @@ final class QueueReports {
         return batches;
     }
 
-    private static byte[] chunk(Iterator<Supplier<String>> pieces, int length) {
+    private static byte[] chunk(Iterator<Supplier<String>> pieces, int length, @Nullable Gzip gzip) {
         var text = new StringBuilder();
         while (pieces.hasNext() && text.length() < length) {
             text.append(pieces.next().get());
         }
-        return text.toString().getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+        return gzip == null ? bytes : gzip.compress(bytes, !pieces.hasNext());
     }
 }

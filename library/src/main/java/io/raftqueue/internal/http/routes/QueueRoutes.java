@@ -264,7 +264,7 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
         Supplier<List<QueueStats>> visible = () -> node.queues().stream()
                 .filter(queue -> call.principal().may(ClientRole.BROWSE, queue.name()))
                 .toList();
-        return reports.stream(call, Response.JSON, visible, this::listPieces)
+        return reports.stream(call, Response.JSON, null, visible, this::listPieces)
                 .thenApply(response -> response.with("Cache-Control", "no-store"));
     }
 

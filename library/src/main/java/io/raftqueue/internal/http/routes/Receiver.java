@@ -79,7 +79,7 @@ final class Receiver<B> {
             Fetcher<B> fetcher,
             Returner<B> returner) {
         if (!wait.isZero()) {
-            call.markLongPoll();
+            call.markLongPoll(name);
         }
         this.memory = call.responseMemory();
         this.max = max;

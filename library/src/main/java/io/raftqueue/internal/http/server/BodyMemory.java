@@ -1,16 +1,20 @@
 package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.ShareRule;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the total memory of all request bodies. Small bodies are always admitted, so large ones cannot starve them;
- * the connection limit bounds them. A single large body is also always admitted, even if it exceeds the limit or the
+ * Bounds the total memory of large bodies. Small ones are charged to the {@link ConnectionMemory} instead, so large ones
+ * cannot starve them. A single large body is always admitted, even if it exceeds the limit or the
  * heap is full: otherwise the messages that fill the heap could never be received.
  */
 final class BodyMemory {
     /** The maximum size of a small body, in bytes. */
     static final int SMALL = 64 << 10;
+
+    /** Stalled transfers must leave some of the budget to the calls of other clients. */
+    private static final ShareRule OF_BUDGET = new ShareRule(4);
 
     private final long limit;
     private final HeapShare heap;
@@ -32,12 +36,14 @@ final class BodyMemory {
         }
         long total = used.addAndGet(delta);
         boolean alone = total <= counted(after);
-        if (delta < 0 || alone) {
-            heap.add(delta);
-        } else if (total > limit || !heap.tryReserve(delta)) {
+        if (delta > 0
+                && !alone
+                && (total > limit
+                        || !OF_BUDGET.allows(heap.used(), delta, heap.budget().free()))) {
             used.addAndGet(-delta);
             return false;
         }
+        heap.add(delta);
         return true;
     }
 

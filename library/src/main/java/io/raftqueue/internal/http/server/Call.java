@@ -49,6 +49,9 @@ public final class Call implements AuthContext {
     /** A client always gets this long to read a large response, even while others need the memory. */
     private static final long SLOW_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** The heap of a waiter in the node, with its futures and its timer. */
+    private static final int WAIT_BYTES = 2_600;
+
     private static final byte[] NOTHING = {};
     private static final HttpString CONTENT_TYPE_OPTIONS = new HttpString("X-Content-Type-Options");
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,300}");
@@ -59,6 +62,7 @@ public final class Call implements AuthContext {
     }
 
     private final HttpServerExchange exchange;
+    private final ClientConnection connection;
     private final Uri uri;
     private final InFlightRequests inFlight;
     private final ErrorFormat errorFormat;
@@ -84,6 +88,7 @@ public final class Call implements AuthContext {
     private @Nullable Runnable shutdownAction;
     private boolean watchImmediately;
     private boolean responded;
+    private boolean completed;
     private volatile String warnings = "";
     /** Whether the rest of the response is still being produced while it is sent. */
     private boolean streaming;
@@ -99,15 +104,25 @@ public final class Call implements AuthContext {
 
     private @Nullable Consumer<Problem.Rejection> revokeAction;
 
-    /** Whether {@link InFlightRequests} counts this request as a long poll. */
-    private boolean longPoll;
+    /** Set while this request counts as a long poll. */
+    private WaitShares.@Nullable Wait longPoll;
 
-    Call(HttpServerExchange exchange, Uri uri, InFlightRequests inFlight, ErrorFormat errorFormat) {
+    Call(
+            HttpServerExchange exchange,
+            ClientConnection connection,
+            Uri uri,
+            InFlightRequests inFlight,
+            ErrorFormat errorFormat) {
         this.errorFormat = errorFormat;
         this.exchange = exchange;
+        this.connection = connection;
         this.uri = uri;
         this.inFlight = inFlight;
         this.responseMemory = new ResponseMemory(inFlight);
+    }
+
+    ClientConnection connection() {
+        return connection;
     }
 
     @Override
@@ -252,8 +267,8 @@ public final class Call implements AuthContext {
     }
 
     /**
-     * Sets the action to run on the I/O thread when the client's permission is revoked. It should end the request's
-     * wait and respond with the rejection.
+     * Sets the action to run on the I/O thread when the client's permission is revoked, or when its long poll must give up its
+     * heap. It should end the request's wait and respond with the rejection.
      */
     public void onRevoke(Consumer<Problem.Rejection> action) {
         revokeAction = action;
@@ -265,13 +280,41 @@ public final class Call implements AuthContext {
         return source == null ? 0 : source.getPort();
     }
 
-    /** Marks this request as a long poll. Throws if there are too many, so that other requests still get through. */
-    public void markLongPoll() {
-        if (!inFlight.enterWaiting()) {
-            throw Problem.OVERLOADED.reject(
-                    "too many requests are waiting for a message on this node: retry later, or use " + "another node");
-        }
-        longPoll = true;
+    /** Marks this request as a long poll. Throws if the queue has too many, so that other requests still get through. */
+    public void markLongPoll(String queue) {
+        markLongPoll(List.of(queue), 0);
+    }
+
+    /**
+     * Marks this request as one long poll over all these queues.
+     *
+     * @param extraBytes the heap that it holds beyond a wait for one message
+     */
+    public void markLongPoll(List<String> queues, long extraBytes) {
+        boolean single = queues.stream().allMatch(queues.get(0)::equals);
+        long bytes = WAIT_BYTES + extraBytes;
+        var wait = new WaitShares.Wait(
+                single ? queues.get(0) : WaitShares.SEVERAL_QUEUES, connection.bytes() + bytes, this::shed);
+        inFlight.waits.enter(wait);
+        connection.addToRequest(bytes);
+        // A handler may get here on another thread, after the request has timed out.
+        execute(() -> {
+            if (completed) {
+                inFlight.waits.leave(wait);
+            } else {
+                longPoll = wait;
+            }
+        });
+    }
+
+    /** Ends the long poll, and then closes the connection, which holds much of its heap. */
+    private void shed(Problem.Rejection rejection) {
+        onIoThread(() -> {
+            if (!responded && revokeAction != null) {
+                exchange.setPersistent(false);
+                revokeAction.accept(rejection);
+            }
+        });
     }
 
     /** Returns the memory account of the response. Handlers charge messages to it as soon as they have them. */
@@ -286,8 +329,8 @@ public final class Call implements AuthContext {
             return;
         }
         deadline = System.nanoTime() + inFlight.limits.bodyTimeout().toNanos();
-        var reading =
-                new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Listener() {
+        var reading = new RequestBody(
+                exchange, bodyLimit, connection, inFlight.memory, inFlight.largeBodies, new RequestBody.Listener() {
                     @Override
                     public void onProgress(int bytes) {
                         extendDeadline(bytes, inFlight.limits.bodyTimeout());
@@ -462,6 +505,10 @@ public final class Call implements AuthContext {
                 closed || (response.requiresDelivery() && watcher != null && watcher.isBufferFull());
         new ResponseWriter(response.body(), maybeDisconnected, this::onWritten, () -> onSent(lingering), this::drop)
                 .start(exchange);
+        if (undelivered != null && !responseMemory.covers(response.length())) { // the socket did not take it at once
+            connection.addToRequest(ResponseMemory.COPIES * response.length());
+            inFlight.connections.makeRoom();
+        }
     }
 
     /** Streams a response of unknown length. The response timeout applies to each chunk. */
@@ -591,9 +638,10 @@ public final class Call implements AuthContext {
             // The deadline has passed, but the handler is still building the response.
             var unused = result.whenComplete((response, failure) -> responseMemory.release());
         }
-        if (longPoll) {
-            longPoll = false;
-            inFlight.leaveWaiting();
+        completed = true;
+        if (longPoll != null) {
+            inFlight.waits.leave(longPoll);
+            longPoll = null;
         }
     }
 
@@ -615,6 +663,7 @@ public final class Call implements AuthContext {
         progressBytes += bytes;
         if (progressBytes >= Limits.PROGRESS_BYTES) {
             progressBytes = 0;
+            connection.markIdle(); // restarts its idle time, so that it is not evicted as stalled
             long now = System.nanoTime();
             if (deadline != NONE && !isExpired(now)) {
                 deadline = now + timeout.toNanos();

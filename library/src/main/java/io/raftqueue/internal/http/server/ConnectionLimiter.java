@@ -1,10 +1,11 @@
 package io.raftqueue.internal.http.server;
 
-import io.undertow.server.HttpServerExchange;
-import io.undertow.server.protocol.http.HttpServerConnection;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
@@ -13,7 +14,8 @@ import org.xnio.StreamConnection;
 
 /**
  * Bounds the open connections of one server, so that the node keeps file descriptors for its log and its peers. At the
- * limit, a new connection evicts the one that has been idle longest.
+ * limit, a new connection evicts the one that has been idle longest. When their heap runs short, it evicts the idle
+ * connections that have held the most for the longest time, such as stalled uploads. Thread-safe.
  */
 final class ConnectionLimiter {
     private static final int MAX_CONNECTIONS = 16_384;
@@ -21,18 +23,19 @@ final class ConnectionLimiter {
     /** File descriptors reserved for other uses, if the process limit is high enough. */
     private static final int RESERVED_DESCRIPTORS = 4_096;
 
-    private static final long BUSY = Long.MAX_VALUE;
+    /** A client that has been silent for less is evicted only to make room for bytes that are in use already. */
+    private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int maxConnections;
+    private final ConnectionMemory memory;
+    private final Map<StreamConnection, ClientConnection> open = new ConcurrentHashMap<>();
 
-    /**
-     * For each connection, the {@link System#nanoTime()} since which the server has been waiting for the client: to
-     * send a request or the rest of one, or to read the response. BUSY while the client is waiting for this node.
-     */
-    private final Map<StreamConnection, Long> idleSince = new ConcurrentHashMap<>();
+    /** An idle connection. Its cost is the product of its bytes and its idle time. */
+    private record Candidate(StreamConnection connection, double cost) {}
 
-    ConnectionLimiter(int maxConnections) {
+    ConnectionLimiter(int maxConnections, ConnectionMemory memory) {
         this.maxConnections = maxConnections;
+        this.memory = memory;
     }
 
     /** Returns the default limit, derived from the file descriptor limit of the process. */
@@ -52,58 +55,113 @@ final class ConnectionLimiter {
 
     /** Adds a connection. Returns false if all others are busy, in which case the caller must close it. */
     boolean admit(StreamConnection connection) {
-        if (idleSince.size() >= maxConnections) {
+        if (open.size() >= maxConnections) {
             removeClosed();
         }
-        if (idleSince.size() >= maxConnections && !evictIdlest()) {
+        if (open.size() >= maxConnections && !evictIdlest()) {
             return false;
         }
-        idleSince.put(connection, System.nanoTime());
+        // Even without room it is accepted, to be told so or to check health. The next connection can evict it.
+        makeRoom();
+        open.put(connection, new ClientConnection(memory));
         return true;
     }
 
     /** Replaces a plain connection with its TLS wrapper. */
     void replace(StreamConnection plain, StreamConnection secure) {
-        idleSince.remove(plain);
-        idleSince.put(secure, System.nanoTime());
+        ClientConnection client = open.remove(plain);
+        if (client != null) {
+            makeRoom();
+            client.onHandshake();
+            open.put(secure, client);
+        }
     }
 
-    void markBusy(HttpServerExchange exchange) {
-        idleSince.computeIfPresent(of(exchange), (connection, since) -> BUSY);
+    /** Starts charging incomplete heads. Must be called before Undertow gets the connection. */
+    void meterHeads(StreamConnection connection, int alreadyRead) {
+        ClientConnection client = accountOf(connection);
+        client.onRead(alreadyRead);
+        var source = connection.getSourceChannel();
+        source.setConduit(new HeadMeter(source.getConduit(), client, this::makeRoom));
     }
 
-    void markIdle(HttpServerExchange exchange) {
-        idleSince.computeIfPresent(of(exchange), (connection, since) -> System.nanoTime());
+    /** Returns the account of a connection. That of an evicted one, which is about to close, ignores all charges. */
+    ClientConnection accountOf(StreamConnection connection) {
+        ClientConnection client = open.get(connection);
+        if (client == null) {
+            client = new ClientConnection(memory);
+            client.release();
+        }
+        return client;
+    }
+
+    int count() {
+        return open.size();
     }
 
     void removeClosed() {
-        idleSince.keySet().removeIf(connection -> !connection.isOpen());
+        open.forEach((connection, client) -> {
+            if (!connection.isOpen()) {
+                open.remove(connection);
+                client.release();
+            }
+        });
+    }
+
+    /** Evicts idle connections if the heap for connections is nearly used up. */
+    void makeRoom() {
+        evictIdleFor(0);
+    }
+
+    /** Like {@link #makeRoom}, but spares the clients that are merely between two requests. */
+    void evictStalled() {
+        evictIdleFor(STALLED_NANOS);
+    }
+
+    /** Starts before requests are refused, and frees an eighth of the limit, so that sorting is rare. */
+    private void evictIdleFor(long minNanos) {
+        long eighth = memory.limitOfOthers() / 8;
+        if (memory.usedByOthers() <= 7 * eighth) {
+            return;
+        }
+        removeClosed();
+        long now = System.nanoTime();
+        var candidates = new ArrayList<Candidate>();
+        open.forEach((connection, client) -> {
+            long idleNanos = client.idleNanos(now);
+            if (idleNanos >= minNanos) {
+                candidates.add(new Candidate(connection, (double) idleNanos * client.bytes()));
+            }
+        });
+        candidates.sort(Comparator.comparingDouble(Candidate::cost).reversed());
+        for (int i = 0; i < candidates.size() && memory.usedByOthers() > 6 * eighth; i++) {
+            evict(candidates.get(i).connection());
+        }
     }
 
     private boolean evictIdlest() {
+        long now = System.nanoTime();
         StreamConnection idlest = null;
-        long since = BUSY;
-        for (var entry : idleSince.entrySet()) {
-            long candidate = entry.getValue();
-            if (candidate != BUSY && (idlest == null || candidate - since < 0)) {
-                since = candidate;
+        long longest = -1;
+        for (var entry : open.entrySet()) {
+            long idleNanos = entry.getValue().idleNanos(now);
+            if (idleNanos > longest) {
+                longest = idleNanos;
                 idlest = entry.getKey();
             }
         }
-        if (idlest == null) {
+        return idlest != null && (evict(idlest) || evictIdlest());
+    }
+
+    /** Returns false if a request has arrived in the meantime, or another thread was faster. */
+    private boolean evict(StreamConnection connection) {
+        ClientConnection client = open.get(connection);
+        if (client == null || !client.releaseIfIdle()) {
             return false;
-        }
-        if (!idleSince.remove(idlest, since)) {
-            return evictIdlest(); // a request arrived in the meantime
         }
         // Closing ends the current exchange. On another thread, that races with its start, and can leak its request
         // slot.
-        StreamConnection evicted = idlest;
-        evicted.getIoThread().execute(() -> IoUtils.safeClose(evicted));
-        return true;
-    }
-
-    private static StreamConnection of(HttpServerExchange exchange) {
-        return ((HttpServerConnection) exchange.getConnection()).getChannel();
+        connection.getIoThread().execute(() -> IoUtils.safeClose(connection));
+        return open.remove(connection) != null;
     }
 }

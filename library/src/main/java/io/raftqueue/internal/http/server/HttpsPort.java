@@ -116,6 +116,7 @@ final class HttpsPort {
         }
         first.getBuffer().flip();
         if (first.getBuffer().get(0) != HANDSHAKE) {
+            connections.meterHeads(connection, first.getBuffer().remaining());
             listener.handleEvent(connection, first);
             return;
         }
@@ -127,6 +128,7 @@ final class HttpsPort {
         secure.getSourceChannel()
                 .setConduit(new KeyUpdateConduit(secure.getSourceChannel().getConduit()));
         connections.replace(connection, secure);
+        connections.meterHeads(secure, 0);
         listener.handleEvent(secure);
     }
 

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.ConnectionUsage;
 import io.raftqueue.internal.heap.HeapShare;
 import java.util.Set;
 import java.util.SortedMap;
@@ -20,7 +20,10 @@ public final class InFlightRequests {
     private static final int FINAL_RESPONSE_MILLIS = 500;
 
     final Limits limits;
-    private final HeapShare heap = HeapBudget.ofThisProcess().share();
+    private final HeapShare heap;
+    private final ConnectionMemory connectionMemory;
+    final ConnectionLimiter connections;
+    final WaitShares waits;
     final BodyMemory memory;
 
     /** Bounds the memory of responses that clients have not read yet. */
@@ -28,7 +31,6 @@ public final class InFlightRequests {
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
-    private final AtomicInteger waiting = new AtomicInteger();
 
     private final AtomicLongArray responseCounts = new AtomicLongArray(600);
 
@@ -38,6 +40,10 @@ public final class InFlightRequests {
 
     InFlightRequests(Limits limits) {
         this.limits = limits;
+        this.heap = limits.heap().share();
+        this.connectionMemory = new ConnectionMemory(limits.heap());
+        this.connections = new ConnectionLimiter(limits.connections(), connectionMemory);
+        this.waits = new WaitShares(Math.min(limits.requests(), limits.connections()), connectionMemory);
         this.memory = new BodyMemory(limits.bodyMemory(), heap);
         this.unreadResponses = new BodyMemory(limits.bodyMemory(), heap);
     }
@@ -52,33 +58,22 @@ public final class InFlightRequests {
         for (Call call : calls) {
             call.check(now);
         }
+        waits.shed();
+        connections.evictStalled();
     }
 
     /**
-     * Adds a request; returns false if there are too many.
+     * Adds a request; returns false if there are too many, or if their heap is used up.
      *
      * @param always true for requests that must be served under any load
      */
     boolean enter(Call call, boolean always) {
-        if (count.incrementAndGet() > limits.requests() && !always) {
+        if ((count.incrementAndGet() > limits.requests() || !call.connection().hasRoomFor(0)) && !always) {
             count.decrementAndGet();
             return false;
         }
         calls.add(call);
         return true;
-    }
-
-    /** Counts a long poll; returns false if long polls already use three quarters of the request limit. */
-    boolean enterWaiting() {
-        if (waiting.incrementAndGet() > Math.min(limits.requests(), limits.connections()) * 3L / 4) {
-            waiting.decrementAndGet();
-            return false;
-        }
-        return true;
-    }
-
-    void leaveWaiting() {
-        waiting.decrementAndGet();
     }
 
     void leave(Call call) {
@@ -91,6 +86,19 @@ public final class InFlightRequests {
 
     int count() {
         return count.get();
+    }
+
+    /** Returns what the server's clients hold now. */
+    public ConnectionUsage usage() {
+        return new ConnectionUsage(
+                connections.count(),
+                limits.connections(),
+                waits.count(),
+                waits.maxCount(),
+                connectionMemory.used() + heap.used(),
+                connectionMemory.usedByWaits(),
+                connectionMemory.limitOfWaits(),
+                waits.countByQueue());
     }
 
     void recordResponse(int status) {
@@ -131,6 +139,7 @@ public final class InFlightRequests {
         awaitDrained(until);
         calls.forEach(Call::dropIfUnread);
         heap.close();
+        connectionMemory.close();
     }
 
     private synchronized void awaitDrained(long until) throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import java.time.Duration;
 
@@ -12,13 +13,31 @@ import java.time.Duration;
  * @param connections the maximum number of open connections
  * @param bodyTimeout the time allowed for a body, or its next {@link #PROGRESS_BYTES}, to arrive
  * @param responseTimeout the time allowed for a client to read a response, or its next {@link #PROGRESS_BYTES}
+ * @param heap the budget to which connections, waits and bodies are charged
  */
 public record Limits(
-        int bodyBytes, long bodyMemory, int requests, int connections, Duration bodyTimeout, Duration responseTimeout) {
+        int bodyBytes,
+        long bodyMemory,
+        int requests,
+        int connections,
+        Duration bodyTimeout,
+        Duration responseTimeout,
+        HeapBudget heap) {
     public static final int DEFAULT_BODY_BYTES = 1 << 20;
 
     /** A transfer may take any time on a narrow link, but a client that only trickles bytes times out. */
     static final int PROGRESS_BYTES = 64 << 10;
+
+    /** Creates limits within the heap budget of this process. */
+    public Limits(
+            int bodyBytes,
+            long bodyMemory,
+            int requests,
+            int connections,
+            Duration bodyTimeout,
+            Duration responseTimeout) {
+        this(bodyBytes, bodyMemory, requests, connections, bodyTimeout, responseTimeout, HeapBudget.ofThisProcess());
+    }
 
     public static Limits defaults(int bodyBytes) {
         return new Limits(

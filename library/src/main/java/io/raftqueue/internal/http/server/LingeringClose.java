@@ -22,6 +22,9 @@ final class LingeringClose {
     private static final int POLL_MILLIS = 10;
     private static final int THROTTLED_POLL_MILLIS = 200;
 
+    /** Thousands of rejected clients may stall at once, so silent ones are polled less and less often. */
+    private static final int SILENT_POLL_MILLIS = 1_000;
+
     /** Creates the bandwidth limiter that all lingering connections of one server share. */
     static BandwidthLimiter newLimiter() {
         return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
@@ -33,6 +36,7 @@ final class LingeringClose {
     private final BandwidthLimiter limiter;
     private final long startNanos = System.nanoTime();
     private long total;
+    private int pollMillis = POLL_MILLIS;
 
     LingeringClose(HttpServerExchange exchange, BandwidthLimiter limiter) {
         this.exchange = exchange;
@@ -56,6 +60,7 @@ final class LingeringClose {
 
     private void discard() {
         boolean allowed = true;
+        long before = total;
         try (PooledByteBuffer pooled = connection.getByteBufferPool().allocate()) {
             // With TLS, a read also returns nothing while the next record is incomplete.
             for (int reads = 0, empty = 0; reads < MAX_CONSECUTIVE_READS && empty < 2 && allowed; reads++) {
@@ -73,9 +78,10 @@ final class LingeringClose {
                 end();
                 return;
             }
+            pollMillis = total > before ? POLL_MILLIS : Math.min(SILENT_POLL_MILLIS, 2 * pollMillis);
             connection
                     .getIoThread()
-                    .executeAfter(this::discard, allowed ? POLL_MILLIS : THROTTLED_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                    .executeAfter(this::discard, allowed ? pollMillis : THROTTLED_POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (IOException | RuntimeException e) {
             end();
         }

@@ -56,6 +56,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
 
     private final HttpServerExchange exchange;
     private final int limit;
+    private final ClientConnection account;
     private final BodyMemory memory;
     private final BandwidthLimiter limiter;
     private final Listener outcome;
@@ -76,10 +77,17 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
 
     private boolean done;
 
-    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, BandwidthLimiter limiter, Listener outcome) {
+    RequestBody(
+            HttpServerExchange exchange,
+            int limit,
+            ClientConnection account,
+            BodyMemory memory,
+            BandwidthLimiter limiter,
+            Listener outcome) {
         this.exchange = exchange;
         this.limit = limit;
         this.maxCapacity = limit;
+        this.account = account;
         this.memory = memory;
         this.limiter = limiter;
         this.outcome = outcome;
@@ -230,15 +238,27 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         } else if (!batches.admits(newCapacity)) {
             return Problem.OVERLOADED.response(batches.refusal());
         }
-        return memory.reserve(capacity, newCapacity)
-                ? null
-                : Problem.OVERLOADED.response(
-                        "too many large bodies are in flight on this node: retry, or use another node");
+        int smallGrowth = smallBytes(newCapacity) - smallBytes(capacity);
+        if (smallGrowth > 0 && !account.hasRoomFor(smallGrowth)) {
+            return Problem.OVERLOADED.response(
+                    "the requests in flight have used up their share of this node's heap: retry, or use another node");
+        } else if (!memory.reserve(capacity, newCapacity)) {
+            return Problem.OVERLOADED.response(
+                    "too many large bodies are in flight on this node: retry, or use another node");
+        }
+        account.addToRequest(smallGrowth);
+        return null;
+    }
+
+    /** A small body is charged to its connection, and a large one to the {@link BodyMemory}. */
+    private static int smallBytes(int capacity) {
+        return capacity <= BodyMemory.SMALL ? capacity : 0;
     }
 
     /** Releases the memory reserved for the body. */
     void release() {
         memory.reserve(capacity, 0);
+        account.addToRequest(-smallBytes(capacity));
         capacity = 0;
     }
 

@@ -12,7 +12,7 @@ public final class ResponseMemory {
     public static final long MAX_PAYLOAD_BYTES = 4 << 20;
 
     /** Messages are retained alongside the response, because they may have to be returned. */
-    private static final int COPIES = 2;
+    static final int COPIES = 2;
 
     private final InFlightRequests inFlight;
 
@@ -60,6 +60,11 @@ public final class ResponseMemory {
 
     public void release() {
         shrinkTo(0);
+    }
+
+    /** Whether a response of this length is counted here. A small one is not, nor one that could no longer be rejected. */
+    synchronized boolean covers(long length) {
+        return isLarge() && reserved >= length;
     }
 
     synchronized boolean isLarge() {

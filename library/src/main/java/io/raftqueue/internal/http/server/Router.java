@@ -9,8 +9,10 @@ import io.raftqueue.internal.http.auth.CsrfFilter;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.auth.RequestSignature;
 import io.raftqueue.internal.http.json.ProblemJson;
+import io.undertow.connector.PooledByteBuffer;
 import io.undertow.server.HttpHandler;
 import io.undertow.server.HttpServerExchange;
+import io.undertow.server.protocol.http.HttpServerConnection;
 import io.undertow.util.Headers;
 import io.undertow.util.HttpString;
 import io.undertow.util.SameThreadExecutor;
@@ -20,12 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The root handler: wraps each exchange in a {@link Call} and routes it. Never blocks. */
-record Router(
-        Routes routes,
-        InFlightRequests inFlight,
-        ConnectionLimiter connections,
-        CsrfFilter csrfFilter,
-        AccessControl accessControl)
+record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, AccessControl accessControl)
         implements HttpHandler {
     @Override
     public void handleRequest(HttpServerExchange exchange) {
@@ -53,8 +50,9 @@ record Router(
         RequestSignature signature = found == null ? null : found.signature();
         ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
         Set<Route.Trait> traits = found == null ? routes.traitsWithoutRoute(path) : found.traits();
-        var call = new Call(exchange, uri, inFlight, errorFormat);
+        var call = new Call(exchange, charge(exchange), uri, inFlight, errorFormat);
         if (!inFlight.enter(call, traits.contains(Route.Trait.ALWAYS_ADMITTED))) {
+            inFlight.connections.makeRoom(); // a rejected request holds its head too
             call.respond(Problem.OVERLOADED.response("too many requests are in flight on this node (" + inFlight.count()
                     + "): retry, or use another node"));
             return;
@@ -87,7 +85,23 @@ record Router(
         }
         Call.Handler handler = route.handler();
         int limit = call.principal().isUnauthenticated() ? Routes.UNAUTHENTICATED_BODY_BYTES : route.bodyLimit();
-        call.run(limit, readyCall -> runHandler(exchange, handler, readyCall));
+        call.run(limit, readyCall -> runHandler(handler, readyCall));
+    }
+
+    /** Charges the request to its connection until it ends, even if it is rejected, and returns that account. */
+    private ClientConnection charge(HttpServerExchange exchange) {
+        var http = (HttpServerConnection) exchange.getConnection();
+        ClientConnection connection = inFlight.connections.accountOf(http.getChannel());
+        connection.beginRequest(exchange);
+        exchange.addExchangeCompleteListener((completed, next) -> {
+            PooledByteBuffer pipelined = http.getExtraBytes();
+            connection.endRequest(
+                    pipelined == null || !pipelined.isOpen()
+                            ? 0
+                            : pipelined.getBuffer().remaining());
+            next.proceed();
+        });
+        return connection;
     }
 
     private @Nullable Route find(HttpServerExchange exchange, List<String> path) {
@@ -104,15 +118,15 @@ record Router(
     /**
      * Runs the handler with the connection marked busy. A connection may be evicted only while it waits for the client.
      */
-    private CompletableFuture<Response> runHandler(HttpServerExchange exchange, Call.Handler handler, Call call) {
-        connections.markBusy(exchange);
+    private CompletableFuture<Response> runHandler(Call.Handler handler, Call call) {
+        call.connection().markBusy();
         try {
             return handler.handle(call).whenComplete((response, failure) -> {
-                connections.markIdle(exchange);
+                call.connection().markIdle();
                 accessControl.audit(call, failure == null ? response : Problem.of(failure));
             });
         } catch (RuntimeException | Error e) {
-            connections.markIdle(exchange);
+            call.connection().markIdle();
             throw e;
         }
     }

@@ -63,7 +63,7 @@ public record UndertowServer(
     /** The maximum size of a message's headers, plus an allowance for ordinary HTTP headers. */
     private static final int MAX_HEADER_BYTES = (64 + 16) << 10;
 
-    private static final int MAX_HEADERS = 200;
+    static final int MAX_HEADERS = 200;
     static final int NO_REQUEST_MILLIS = 120_000;
     private static final int CLOSE_MILLIS = 5_000;
     private static final int ACCEPT_HEADROOM = 64;
@@ -100,18 +100,22 @@ public record UndertowServer(
             worker = newWorker();
             ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
             var listener = new HttpOpenListener(buffers, SERVER);
-            var connections = new ConnectionLimiter(limits.connections());
+            var inFlight = new InFlightRequests(limits);
+            ConnectionLimiter connections = inFlight.connections;
+            Consumer<StreamConnection> plain = connection -> {
+                connections.meterHeads(connection, 0);
+                listener.handleEvent(connection);
+            };
             NodeTls tls = accessControl.tls();
             HttpsPort https = tls == null ? null : new HttpsPort(tls, worker.getXnio(), listener, connections);
             AcceptingChannel<StreamConnection> acceptor = acceptor(
                     worker,
                     socketAddress,
                     limits,
-                    ready -> accept(ready, https == null ? listener::handleEvent : https::accept, connections));
+                    ready -> accept(ready, https == null ? plain : https::accept, connections));
             int port = acceptor.getLocalAddress(InetSocketAddress.class).getPort();
             String address = new HostPort(listen.host(), port).toString();
 
-            var inFlight = new InFlightRequests(limits);
             var routes = new Routes(limits.bodyBytes());
             XnioIoThread thread = worker.getIoThread();
             XnioWorker blocking = worker;
@@ -124,8 +128,7 @@ public record UndertowServer(
             protocols.forEach(protocol -> protocol.install(context));
             var hostNames = new HashSet<>(names);
             hostNames.add(listen.host());
-            listener.setRootHandler(
-                    new Router(routes, inFlight, connections, new CsrfFilter(hostNames), accessControl));
+            listener.setRootHandler(new Router(routes, inFlight, new CsrfFilter(hostNames), accessControl));
             periodicTasks.add(inFlight.startChecks(thread));
             periodicTasks.add(thread.executeAtInterval(connections::removeClosed, 1, TimeUnit.SECONDS));
             scheduler.every(1, () -> accessControl.refresh(node));

@@ -74,7 +74,7 @@ final class ReceiveAction {
     private CompletableFuture<Response> fetch(
             ReplicatedQueueStats stats, int max, Duration wait, @Nullable Duration lease) {
         if (!wait.isZero()) {
-            call.markLongPoll();
+            call.markLongPoll(queue);
         }
         call.setTimeout(SqsExchange.TIMEOUT.plus(wait));
         // Rejecting the request now for lack of memory is much cheaper than giving messages back.

@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.heap.HeapBudget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ class ConnectionLimiterTest {
                     StreamConnection next = pipe.getRightSide()) {
                 var closedBy = new CompletableFuture<Thread>();
                 idle.setCloseListener(closed -> closedBy.complete(Thread.currentThread()));
-                var limiter = new ConnectionLimiter(1);
+                var limiter = new ConnectionLimiter(1, new ConnectionMemory(new HeapBudget(128 << 20)));
 
                 assertThat(limiter.admit(idle)).isTrue();
                 assertThat(limiter.admit(next)).isTrue();
