@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A leased message. No other consumer receives the message until the lease, also known as the visibility timeout,
@@ -85,6 +86,64 @@ public interface Delivery<T> extends AutoCloseable {
         throw new UnsupportedOperationException("setResult");
     }
 
+    /**
+     * Reports how far the job has come. Others see the value in {@link RaftQueue#outcome}, and the next delivery of the
+     * message gets it as its {@link #checkpoint(Class)}. It does not block, and does not extend the lease. At most one value
+     * a second is written, the latest, and so is the last one before a nack, a release or a graceful shutdown. A failed write
+     * is logged and repeated.
+     *
+     * @param value of any type; it is encoded now, like a {@linkplain #setResult(Object) result}
+     * @throws StaleDeliveryException if an earlier write or extension has found the message cancelled, with
+     *     {@link ErrorCode#CANCELLED}, or the lease lost. Let it end the handler: a worker does not count it as a failure
+     * @throws CodecException if it cannot be encoded. The lease continues, and the earlier value stays
+     * @throws MessageTooLargeException if it has more than 4,096 bytes; likewise
+     * @throws NoLeaderException with {@link ErrorCode#UPGRADE_REQUIRED} until all members run 0.6.0 or later
+     * @throws IllegalStateException if the delivery is already settled
+     * @since 0.6.0
+     */
+    default void progress(Object value) {
+        progress(value, PayloadCodec.json(Object.class));
+    }
+
+    /**
+     * Like {@link #progress(Object)}, with any codec.
+     *
+     * @since 0.6.0
+     */
+    default <R> void progress(R value, PayloadCodec<R> codec) {
+        throw new UnsupportedOperationException("progress");
+    }
+
+    /**
+     * Returns the last progress that earlier deliveries of this message have stored, or null if there is none. After a crash it
+     * may be about a second old, so the steps after it must be safe to repeat. A dead letter loses its progress.
+     *
+     * @throws CodecException if it cannot be decoded
+     * @since 0.6.0
+     */
+    default <R> @Nullable R checkpoint(Class<R> type) {
+        return checkpoint(PayloadCodec.json(type));
+    }
+
+    /**
+     * Like {@link #checkpoint(Class)}, with any codec.
+     *
+     * @since 0.6.0
+     */
+    default <R> @Nullable R checkpoint(PayloadCodec<R> codec) {
+        return null;
+    }
+
+    /**
+     * Returns whether a write of progress or an extension has found that the message was {@linkplain RaftQueue#cancel(long)
+     * cancelled}. Never blocks. To stop, call {@link #release()}: an ack, also that of a worker, reports the job as done.
+     *
+     * @since 0.6.0
+     */
+    default boolean isCancelled() {
+        return false;
+    }
+
     /** Acknowledges the message as processed, which removes it permanently. */
     void ack();
 
@@ -137,6 +196,17 @@ public interface Delivery<T> extends AutoCloseable {
      * counted.
      */
     void release();
+
+    /**
+     * Postpones the message: it is ready again after {@code delay} (0 to 366 days), and this delivery is not counted. Its group
+     * waits, its time to live keeps running, and it keeps its progress.
+     *
+     * @throws NoLeaderException with {@link ErrorCode#UPGRADE_REQUIRED} until all members run 0.5.0 or later
+     * @since 0.6.0
+     */
+    default void release(Duration delay) {
+        throw new UnsupportedOperationException("release");
+    }
 
     /**
      * Extends the lease (visibility timeout) to expire {@code lease} from now, at most 12 h. Never shortens the lease.

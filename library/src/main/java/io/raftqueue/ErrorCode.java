@@ -40,6 +40,8 @@ public enum ErrorCode {
     KEY_REUSED,
     /** The message was redelivered, dead-lettered or removed. */
     STALE_DELIVERY,
+    /** The message was cancelled while it was leased. */
+    CANCELLED,
     /** A message's time to live would end before its delay. */
     EXPIRES_BEFORE_DELIVERY,
     /** The request needs a queue that does not exist. */

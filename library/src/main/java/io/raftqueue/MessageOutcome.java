@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Jackson and Gson write it with the fields of the HTTP API, so a web controller can return it: {@code state} in lower case and, where
  * they apply, {@code id}, {@code error}, {@code movedTo}, {@code movedId}, {@code contentType} and {@code result} (JSON or text,
- * otherwise {@code resultBase64}). Ids are strings.
+ * otherwise {@code resultBase64}). Ids are strings. A pending message may have
+ * {@code deliveryCount}, {@code lastError} and {@code progress} (or {@code progressBase64}).
  *
  * @since 0.5.0
  */
@@ -73,6 +74,43 @@ public interface MessageOutcome {
     /** Returns the last error of a dead letter. Null in other states, and for a message that was redriven while it waited. */
     @Nullable
     String error();
+
+    /**
+     * Decodes the last stored {@linkplain Delivery#progress(Object) progress} as {@link #result(Class)} decodes a result. Returns
+     * null unless the message is pending and has progress.
+     *
+     * @since 0.6.0
+     */
+    default <R> @Nullable R progress(Class<R> type) {
+        return progress(PayloadCodec.json(type));
+    }
+
+    /**
+     * Like {@link #progress(Class)}, with any codec.
+     *
+     * @since 0.6.0
+     */
+    default <R> @Nullable R progress(PayloadCodec<R> codec) {
+        return null;
+    }
+
+    /**
+     * Returns how often a pending message has been delivered, without released deliveries; 0 in other states.
+     *
+     * @since 0.6.0
+     */
+    default int deliveryCount() {
+        return 0;
+    }
+
+    /**
+     * Returns the last error that a handler of a pending message has reported, or null.
+     *
+     * @since 0.6.0
+     */
+    default @Nullable String lastError() {
+        return null;
+    }
 
     /**
      * Returns the queue that has stored the dead letter under a new id: its dead-letter queue, or the target of a redrive. After

@@ -189,6 +189,31 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
+     * Cancels the message with this id, even while it is being processed. A waiting message is removed. A leased one is never
+     * delivered again, and its handler learns of it from {@link Delivery#progress(Object)} or {@link Delivery#isCancelled};
+     * nothing is interrupted. Its {@link #outcome} is done if the handler acknowledges it all the same, and otherwise
+     * cancelled. Safe to retry. A client needs the admin role, or both send and receive. Requires all members to run 0.6.0
+     * or later.
+     *
+     * @since 0.6.0
+     */
+    default CancelResult cancel(long id) {
+        throw new UnsupportedOperationException("cancel");
+    }
+
+    /**
+     * Returns the last stored {@linkplain Delivery#progress(Object) progress} of a message, or null if it has none or has
+     * ended. The read is linearizable. In a queue with {@code keepOutcomes}, prefer {@link #outcome}, which has the state too.
+     *
+     * @throws CodecException if it cannot be decoded
+     * @throws IllegalArgumentException if the id is below 1, or this topic has forwarded the message
+     * @since 0.6.0
+     */
+    default <R> @Nullable R progress(long id, Class<R> type) {
+        throw new UnsupportedOperationException("progress");
+    }
+
+    /**
      * Returns the ready or delayed message with this {@linkplain SendOptions#name(String) name}, or else a leased one,
      * or null if there is neither. The read is linearizable.
      *

@@ -21,6 +21,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.CancelText;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.text.ErrorPattern;
@@ -561,7 +562,11 @@ final class QueueBean implements QueueMXBean {
 
     private static String describe(MessageOutcome outcome) {
         EncodedMessage result = outcome.result(PayloadCodec.raw());
+        EncodedMessage progress = outcome.progress(PayloadCodec.raw());
         return outcome
+                + (progress == null ? "" : "\nprogress: " + MessageRow.preview(progress.payload()))
+                + (outcome.deliveryCount() == 0 ? "" : "\ndeliveries: " + outcome.deliveryCount())
+                + (outcome.lastError() == null ? "" : "\nlast error: " + outcome.lastError())
                 + (outcome.error() == null ? "" : "\nerror: " + outcome.error())
                 + (result == null
                         ? ""
@@ -652,5 +657,10 @@ final class QueueBean implements QueueMXBean {
             throw new IllegalArgumentException("queue " + this.name + " has no waiting message named " + name + leased);
         }
         return "message " + result.cancelledId() + " is cancelled, on all members" + leased;
+    }
+
+    @Override
+    public String cancelById(long id) {
+        return CancelText.of(name, id, PlainErrors.call(() -> queue().cancel(id))) + topicWarning();
     }
 }

@@ -381,7 +381,8 @@ public interface QueueMXBean {
      * @return text for people, with the first 1,000 characters of the result; its layout may change
      * @since 0.5.0
      */
-    @Description("Shows what has become of a message, with its result or error. Needs the setting keepOutcomes")
+    @Description(
+            "Shows what has become of a message, with its progress, result or error. Only progress works without keepOutcomes")
     @Impact(Impact.Kind.READS)
     default String outcome(@Description("The id that the send of the message returned") long id) {
         throw new UnsupportedOperationException("outcome");
@@ -459,5 +460,17 @@ public interface QueueMXBean {
     @Impact(Impact.Kind.DELETES)
     default String cancel(@Description("The name with which the message was sent") String name) {
         throw new UnsupportedOperationException("cancel");
+    }
+
+    /**
+     * {@linkplain io.raftqueue.RaftQueue#cancel(long) Cancels} a message by its id.
+     *
+     * @return text for people
+     * @since 0.6.0
+     */
+    @Description("Cancels a message, even while it is being processed: it is never delivered again")
+    @Impact(Impact.Kind.DELETES)
+    default String cancelById(@Description("The id of the message, as browse shows it") long id) {
+        throw new UnsupportedOperationException("cancelById");
     }
 }

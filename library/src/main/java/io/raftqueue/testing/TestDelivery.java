@@ -2,6 +2,8 @@ package io.raftqueue.testing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Delivery;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -58,7 +60,17 @@ public final class TestDelivery<T> implements Delivery<T> {
     @GuardedBy("this")
     private @Nullable Object result;
 
-    private TestDelivery(Message<T> message, int deliveryCount) {
+    private final @Nullable Object checkpoint;
+
+    @GuardedBy("this")
+    private final List<Object> progress = new ArrayList<>();
+
+    /** The number of progress values after which the message is cancelled. */
+    @GuardedBy("this")
+    private int cancelledAfter = Integer.MAX_VALUE;
+
+    private TestDelivery(Message<T> message, int deliveryCount, @Nullable Object checkpoint) {
+        this.checkpoint = checkpoint;
         this.message = message;
         this.deliveryCount = deliveryCount;
     }
@@ -70,7 +82,7 @@ public final class TestDelivery<T> implements Delivery<T> {
 
     /** Returns the first delivery of this message. */
     public static <T> TestDelivery<T> ofMessage(Message<T> message) {
-        return new TestDelivery<>(message, 1);
+        return new TestDelivery<>(message, 1, null);
     }
 
     /** Returns a new, unsettled delivery of the same message with this delivery count, which is 1 or more. */
@@ -78,7 +90,62 @@ public final class TestDelivery<T> implements Delivery<T> {
         if (count < 1) {
             throw new IllegalArgumentException("the delivery count is " + count + ": it must be 1 or more");
         }
-        return new TestDelivery<>(message, count);
+        return new TestDelivery<>(message, count, checkpoint);
+    }
+
+    /**
+     * Returns a new, unsettled delivery of the same message, for which an earlier one has stored this progress.
+     *
+     * @since 0.6.0
+     */
+    public TestDelivery<T> withCheckpoint(Object value) {
+        return new TestDelivery<>(message, deliveryCount, Objects.requireNonNull(value, "value"));
+    }
+
+    /**
+     * Cancels the message once the handler has reported this many progress values, or now for 0. Returns this delivery.
+     *
+     * @since 0.6.0
+     */
+    public synchronized TestDelivery<T> cancelAfter(int reports) {
+        if (reports < 0) {
+            throw new IllegalArgumentException("the number of reports is " + reports + ": it must be 0 or more");
+        }
+        cancelledAfter = reports;
+        return this;
+    }
+
+    /**
+     * Returns all progress values that the handler has reported, as they were passed.
+     *
+     * @since 0.6.0
+     */
+    public synchronized List<Object> reportedProgress() {
+        return List.copyOf(progress);
+    }
+
+    /** Records the value without encoding it. */
+    @Override
+    public synchronized <R> void progress(R value, PayloadCodec<R> codec) {
+        if (settlement != null) {
+            throw new IllegalStateException("message " + id() + " is already settled, so it takes no more progress");
+        } else if (isCancelled()) {
+            throw new StaleDeliveryException(
+                    ErrorCause.of(ErrorCode.CANCELLED), "message " + id() + " was cancelled: stop processing it");
+        }
+        progress.add(Objects.requireNonNull(value, "value"));
+    }
+
+    /** Returns the value of {@link #withCheckpoint} without decoding it. */
+    @Override
+    @SuppressWarnings("unchecked") // the test has chosen the type that its handler asks for
+    public <R> @Nullable R checkpoint(PayloadCodec<R> codec) {
+        return (R) checkpoint;
+    }
+
+    @Override
+    public synchronized boolean isCancelled() {
+        return progress.size() >= cancelledAfter;
     }
 
     /** Returns how the handler settled this delivery, or null if it did not. A worker would then ack it. */
@@ -208,6 +275,12 @@ public final class TestDelivery<T> implements Delivery<T> {
     @Override
     public void release() {
         settle(Settlement.release());
+    }
+
+    /** Records a {@link #settlement} of the kind release, whose time is the delay. */
+    @Override
+    public void release(Duration delay) {
+        settle(new Settlement(Settlement.Kind.RELEASE, Objects.requireNonNull(delay, "delay"), null));
     }
 
     @Override

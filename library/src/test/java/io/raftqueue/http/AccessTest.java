@@ -1,10 +1,14 @@
 package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.CancelResult;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.ClientRole;
@@ -88,7 +92,9 @@ class AccessTest {
             "receive POST    /queues/{}/deliveries/{}/release",
             "receive POST    /queues/{}/deliveries/{}/reject",
             "receive POST    /queues/{}/deliveries/{}/extend",
+            "receive POST    /queues/{}/deliveries/{}/progress",
             "receive POST    /queues/{}/deliveries:ack",
+            "admin   POST    /queues/{}/messages/{}/cancel", // or both receive and send
             "admin   POST    /queues/{}/messages:requeue",
             "admin   POST    /queues/{}/dead/{}/requeue",
             "admin   POST    /queues/{}/messages/{}/release",
@@ -437,6 +443,28 @@ class AccessTest {
             return request(token, "POST /queues/orders/" + verb + "?wait=60s", "");
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void cancellingByIdNeedsSendAndReceiveInTheJavaClientToo() throws IOException {
+        List<String> tooFew = List.of(token("sender", "send"), token("receiver", "receive"));
+        String both = token("service", "send,receive");
+        serve();
+        orders.sendAll(List.of("a", "b"));
+
+        for (String token : tooFew) {
+            assertThatThrownBy(() -> cancelFirst(token)).isInstanceOf(NotAllowedException.class);
+        }
+        assertThat(cancelFirst(both)).isEqualTo(CancelResult.REMOVED);
+        assertThat(request(both, "POST /queues/orders/messages/2/cancel", "").text())
+                .contains("removed");
+    }
+
+    private CancelResult cancelFirst(String token) {
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to(http.address()).token(token).open()) {
+            return client.queue("orders", String.class).cancel(1);
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.CancelResult;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageOutcome;
@@ -203,6 +204,17 @@ class EffectsTest {
                     at -> at.queue.release(at.queue.send("a", NONE.delay(HOUR)))),
             new OperationRow(
                     "purge", "DELETE /messages", at -> at.send(NONE).queue.purge() == 1),
+            new OperationRow(
+                    "cancel",
+                    "POST /messages/1/cancel",
+                    at -> at.queue.cancel(at.queue.send("a")) == CancelResult.REMOVED),
+            new OperationRow("progress", null, at -> {
+                long id = at.queue.send("a");
+                Delivery<String> job = at.holder.lease();
+                job.progress(7);
+                job.release();
+                return at.queue.progress(id, Integer.class) == 7;
+            }),
             new OperationRow(
                     "purgeTenant",
                     "DELETE /tenants/t",

@@ -133,7 +133,7 @@ class OutcomeRoutesTest {
         assertThat(request(ack, "{'resultBase64':'!'}").text()).contains("resultBase64 is not Base64");
         assertThat(request(ack, "{'result':1,'error':2}").text()).contains("is not a field of an ack");
         assertThat(request(ack, "{'result':1}", UNPROCESSED).status()).isEqualTo(400);
-        assertThat(outcome("?wait=1ms")).isEqualTo(state("leased", ""));
+        assertThat(outcome("?wait=1ms")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         assertThat(text(request(ack, "{'result':1," + sends))).isEqualTo(text(request(ack, "{'result':2," + sends)));
         assertThat(outcome("?payload=exact")).endsWith("'resultBase64':'MQ=='}");
@@ -158,7 +158,7 @@ class OutcomeRoutesTest {
 
         assertThat(refusal.status()).isEqualTo(400);
         assertThat(refusal.text()).contains("nothing was acknowledged", "{\\\"result\\\":");
-        assertThat(outcome("")).isEqualTo(state("leased", ""));
+        assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
     }
 
     @Test
@@ -174,7 +174,7 @@ class OutcomeRoutesTest {
         }
         assertThat(request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead").status())
                 .isEqualTo(400);
-        assertThat(outcome("")).isEqualTo(state("leased", ""));
+        assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         text(request(ack, "{" + receipts + "}", UNPROCESSED));
         assertThat(outcome("")).isEqualTo(state("taken", ""));

@@ -126,7 +126,7 @@ final class SingleCommandLine implements ServerOptions.Program {
 
     /** Loads Jackson in the background. It takes as long to initialize as picocli, and a second core is idle. */
     private static void preloadJackson() {
-        var thread = new Thread(() -> new NodeClient.Response(200, "{}", Optional.empty()).json(), "loading");
+        var thread = new Thread(() -> new NodeClient.Response(200, "{}", Optional.empty(), false).json(), "loading");
         thread.setDaemon(true);
         thread.start();
     }

@@ -143,7 +143,7 @@ class CombinedLimitsIT {
     private Response send(String method, String path, String body) throws Exception {
         HttpResponse<String> response = client.send(request(method, path, body), BodyHandlers.ofString());
         return new Response(
-                response.statusCode(), response.body(), response.headers().firstValue("Message-Id"));
+                response.statusCode(), response.body(), response.headers().firstValue("Message-Id"), false);
     }
 
     private Response ok(String method, String path, String body) throws Exception {

@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.worker.HeldMessage;
+import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
 import io.raftqueue.internal.text.ErrorText;
 import java.lang.reflect.InvocationTargetException;
@@ -129,7 +130,9 @@ record ListenerMethod(
         if (delivery instanceof FailureScope failure) {
             failure.reportFailureIn(observation::openScope);
         }
-        observation.<Exception>observeChecked(
+        observe(
+                observation,
+                List.of(delivery),
                 () -> results.store(delivery, invoke(parameter.view().of(delivery))));
     }
 
@@ -151,9 +154,27 @@ record ListenerMethod(
             }
         }
         if (!arguments.isEmpty()) {
-            observations.listener(queue.name(), name, Map::of).<Exception>observeChecked(() -> {
-                invoke(arguments);
-            });
+            observe(observations.listener(queue.name(), name, Map::of), deliveries.all(), () -> invoke(arguments));
+        }
+    }
+
+    /** A job that stops because it was cancelled, or has lost its lease, is no error in metrics and traces. */
+    private static void observe(
+            Observation observation,
+            List<? extends Delivery<?>> deliveries,
+            Observation.CheckedRunnable<Exception> listener)
+            throws Exception {
+        observation.start();
+        try (Observation.Scope unused = observation.openScope()) {
+            listener.run();
+        } catch (Throwable e) {
+            if (deliveries.stream()
+                    .noneMatch(each -> each instanceof LeasedDelivery<?> leased && leased.isStoppedBy(e))) {
+                observation.error(e);
+            }
+            throw e;
+        } finally {
+            observation.stop();
         }
     }
 

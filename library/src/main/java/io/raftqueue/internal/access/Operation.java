@@ -4,10 +4,13 @@ import org.jspecify.annotations.Nullable;
 
 /** What a client can do to a queue, with the roles that it needs through any interface. */
 public enum Operation {
-    /** Sends or cancels messages. */
+    /** Sends messages, or cancels them by name. */
     SEND(ClientRole.SEND, ClientRole.SEND),
     /** Takes, leases or settles messages. An acknowledgement may send to other queues. */
     RECEIVE(ClientRole.RECEIVE, ClientRole.SEND),
+
+    /** Cancels a message by its id. Ids can be guessed, so this needs the receive role too. */
+    CANCEL(ClientRole.SEND, ClientRole.SEND),
     /** Reads messages, also those that were moved to the dead-letter queue. */
     BROWSE(ClientRole.BROWSE, ClientRole.BROWSE),
     /** Changes settings. The leader will send to a dead-letter queue on the client's behalf. */
@@ -45,6 +48,9 @@ public enum Operation {
      */
     public void authorize(Caller caller, String queue, @Nullable String otherQueue) {
         caller.require(role, queue);
+        if (this == CANCEL) {
+            caller.require(ClientRole.RECEIVE, queue);
+        }
         if (otherQueue != null && !otherQueue.isEmpty()) {
             caller.require(roleForOtherQueue, otherQueue);
             if (this == SUBSCRIBE || this == CONVERT) {

@@ -15,9 +15,13 @@ public interface OutcomeSource {
      * @param body the result or the error text, if the outcome has one
      * @param epoch counts the clusters that a client has used, which reuse each other's message ids; 0 on a member
      */
-    record Report(StoredOutcome outcome, @Nullable MessageBody body, int epoch) {
+    record Report(
+            StoredOutcome outcome,
+            @Nullable MessageBody body,
+            @Nullable MessageBody progress,
+            int epoch) {
         public Report(StoredOutcome outcome, @Nullable MessageBody body) {
-            this(outcome, body, 0);
+            this(outcome, body, null, 0);
         }
 
         /** The report for a message whose cluster has been replaced. */

@@ -34,6 +34,7 @@ public sealed interface Command
                 RedriveStep,
                 CancelRedrive,
                 PurgeTenant,
+                CancelMessage,
                 Subscribe,
                 Unsubscribe,
                 LimitOutcomes,

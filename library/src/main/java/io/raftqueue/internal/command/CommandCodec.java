@@ -79,6 +79,9 @@ public final class CommandCodec {
 
     private static final String FORMAT_NAME = "command batch";
 
+    /** The {@link #capability} of {@link StoreProgress}. */
+    public static final String HAS_PROGRESS = "has progress (0.6.0)";
+
     private CommandCodec() {}
 
     /** Whether this is one of the levels between the first two releases, which are read as {@link #LEVEL_5}. */
@@ -90,6 +93,10 @@ public final class CommandCodec {
     public static String capability(Command command) {
         if (command.level() < LEVEL_9) {
             return "can do this";
+        } else if (command.unwrap() instanceof StoreProgress) {
+            return HAS_PROGRESS;
+        } else if (command.unwrap() instanceof CancelMessage) {
+            return "can cancel by id (0.6.0)";
         }
         boolean topics = command.unwrap() instanceof Subscribe || command.unwrap() instanceof Unsubscribe;
         Command own = command instanceof ClientCommand client ? client.command() : command;

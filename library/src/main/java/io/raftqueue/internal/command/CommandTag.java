@@ -68,7 +68,9 @@ public enum CommandTag {
     SUBSCRIBE(47, 9, Subscribe::read),
     UNSUBSCRIBE(48, 9, Unsubscribe::read),
     ACK_WITH_RESULTS(49, 9, AckWithResults::read),
-    LIMIT_OUTCOMES(50, 9, (queue, in, bodies) -> new LimitOutcomes(queue, in.getNumber("bytes for outcomes")));
+    LIMIT_OUTCOMES(50, 9, (queue, in, bodies) -> new LimitOutcomes(queue, in.getNumber("bytes for outcomes"))),
+    STORE_PROGRESS(51, 10, StoreProgress::read),
+    CANCEL_MESSAGE(52, 10, (queue, in, bodies) -> new CancelMessage(queue, in.getNumber("id")));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

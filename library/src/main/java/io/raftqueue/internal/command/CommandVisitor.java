@@ -37,6 +37,10 @@ public interface CommandVisitor<C> {
 
     Result visit(DeliveryCommand.Extend command, C context);
 
+    Result visit(StoreProgress command, C context);
+
+    Result visit(CancelMessage command, C context);
+
     Result visit(DeliveryCommand.SettleAnyDelivery command, C context);
 
     Result visit(DeliveryCommand.MakeReady command, C context);

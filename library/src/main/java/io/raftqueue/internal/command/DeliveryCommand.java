@@ -22,7 +22,14 @@ public sealed interface DeliveryCommand extends Command {
      * recreated.
      */
     sealed interface SettleCommand extends DeliveryCommand
-            permits Ack, AckLeased, AckWithResults, Nack, Extend, SettleAnyDelivery, SendingCommand.AckAndSend {
+            permits Ack,
+                    AckLeased,
+                    AckWithResults,
+                    Nack,
+                    Extend,
+                    SettleAnyDelivery,
+                    StoreProgress,
+                    SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();

@@ -16,9 +16,9 @@ public final class MetadataLimits {
 
     private MetadataLimits() {}
 
-    /** Whether the command's bodies are payloads, to which a node's limits apply, and not the error of a nack. */
+    /** Whether the command's bodies are payloads, to which a node's limits apply, and not an error or progress. */
     public static boolean hasPayloads(Command command) {
-        return !(command instanceof DeliveryCommand.Nack);
+        return !(command instanceof DeliveryCommand.Nack || command instanceof StoreProgress);
     }
 
     /** Describes the first limit that the command exceeds, or returns null. */
@@ -33,7 +33,7 @@ public final class MetadataLimits {
             if (length > MAX_LENGTH) {
                 return "the headers, content type and key of message " + (i + 1) + " for queue " + command.queue()
                         + " have " + length + " characters; shorten them to " + MessageBody.MAX_METADATA_LENGTH;
-            } else if (!hasPayloads(command) && body.size() > MAX_ERROR_BYTES) {
+            } else if (command instanceof DeliveryCommand.Nack && body.size() > MAX_ERROR_BYTES) {
                 return "the error of a nack in queue " + command.queue() + " has " + body.size()
                         + " bytes; shorten it to " + ErrorText.MAX_LENGTH + " characters";
             }

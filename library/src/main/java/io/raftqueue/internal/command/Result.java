@@ -54,6 +54,7 @@ public sealed interface Result {
      * @param firstDeliveredAtMillis see {@link DeliveryCommand.Lease#epochMillis}; 0 if the command had none
      * @param expirations how many leases of each message had expired in a row, or {@link #NOT_REPORTED}
      * @param runEnd the last id of the run that they belong to, or 0
+     * @param progress where the progress of an earlier delivery is, or null. Such a message is always alone in its result
      */
     record Leased(
             long queueUid,
@@ -66,7 +67,8 @@ public sealed interface Result {
             long leaseMillis,
             long firstDeliveredAtMillis,
             int expirations,
-            long runEnd)
+            long runEnd,
+            @Nullable Checkpoint progress)
             implements Result {
         /** The lease was not {@linkplain DeliveryCommand.Lease#forWorker for a worker}. */
         public static final int NOT_REPORTED = -1;
@@ -95,7 +97,8 @@ public sealed interface Result {
                     leaseMillis,
                     firstDeliveredAtMillis,
                     NOT_REPORTED,
-                    0);
+                    0,
+                    null);
         }
 
         public Leased(
@@ -123,7 +126,8 @@ public sealed interface Result {
                     leaseMillis,
                     firstDeliveredAtMillis,
                     expirations,
-                    runEnd);
+                    runEnd,
+                    progress);
         }
 
         public Leased withQueueUid(long uid) {
@@ -138,7 +142,8 @@ public sealed interface Result {
                     leaseMillis,
                     firstDeliveredAtMillis,
                     expirations,
-                    runEnd);
+                    runEnd,
+                    progress);
         }
 
         public Leased withOrder(int reported, long lastOfRun) {
@@ -153,9 +158,29 @@ public sealed interface Result {
                     leaseMillis,
                     firstDeliveredAtMillis,
                     reported,
-                    lastOfRun);
+                    lastOfRun,
+                    progress);
+        }
+
+        public Leased withProgress(@Nullable Checkpoint other) {
+            return new Leased(
+                    queueUid,
+                    firstId,
+                    count,
+                    bodyQueue,
+                    firstBody,
+                    deliveryCount,
+                    entry,
+                    leaseMillis,
+                    firstDeliveredAtMillis,
+                    expirations,
+                    runEnd,
+                    other);
         }
     }
+
+    /** The log location of a progress value. */
+    record Checkpoint(long bodyQueue, long body) {}
 
     /**
      * The result of a take or lease whose messages do not have consecutive ids, as with priorities or groups.
@@ -205,10 +230,10 @@ public sealed interface Result {
     }
 
     /**
-     * The result of cancelling a name.
+     * The result of cancelling a name or an id.
      *
      * @param id the waiting message that was removed, or 0
-     * @param leasedId the newest leased message with the name, or 0
+     * @param leasedId the newest leased message with the name or id, or 0
      */
     record Cancelled(long id, long leasedId) implements Result {}
 
@@ -217,10 +242,16 @@ public sealed interface Result {
      *
      * @param stale the ascending positions in the command of the deliveries that were ignored, because the message has
      *     been redelivered, dead-lettered or removed
+     * @param cancelled the ascending positions of those whose messages were cancelled; only for extensions and progress
      */
-    record Settled(List<Integer> stale) implements Result {
+    record Settled(List<Integer> stale, List<Integer> cancelled) implements Result {
         public Settled {
             stale = List.copyOf(stale);
+            cancelled = List.copyOf(cancelled);
+        }
+
+        public Settled(List<Integer> stale) {
+            this(stale, List.of());
         }
     }
 
@@ -360,7 +391,9 @@ public sealed interface Result {
         IN_USE(23),
         TOO_MANY_SUBSCRIBERS(24),
         /** See {@link Subscriber#MAX_COPIES}. */
-        TOO_MANY_COPIES(25);
+        TOO_MANY_COPIES(25),
+        /** A dead letter cannot be cancelled. Used from level 10 on. */
+        IS_DEAD_LETTER(26);
 
         /** The number used in the wire format. */
         private final int number;

@@ -70,7 +70,10 @@ public final class ResultCodec {
                     (putBack, out) -> out.putVarint(putBack.count()),
                     in -> new Result.PutBack(in.getSmallNumber("count")))
             .add(Result.Leased.class, ResultCodec::writeLeased, in -> readLeased(in, 0))
-            .add(Result.Settled.class, ResultCodec::writeSettled, ResultCodec::readSettled)
+            .add(
+                    Result.Settled.class,
+                    (settled, out) -> writePositions(settled.stale(), out),
+                    in -> new Result.Settled(readPositions(in)))
             .add(
                     Result.Requeued.class,
                     (requeued, out) -> out.putVarint(requeued.count()),
@@ -121,7 +124,19 @@ public final class ResultCodec {
             .add(
                     Result.LookedUp.class,
                     (result, out) -> StoredOutcome.writeAll(result.outcomes(), out),
-                    in -> new Result.LookedUp(StoredOutcome.readAll(in)));
+                    in -> new Result.LookedUp(StoredOutcome.readAll(in)))
+            .add(Result.Leased.class, ResultCodec::writeLeasedWithProgress, ResultCodec::readLeasedWithProgress)
+            .add(
+                    Result.Settled.class,
+                    (settled, out) -> {
+                        writePositions(settled.stale(), out);
+                        writePositions(settled.cancelled(), out);
+                    },
+                    in -> new Result.Settled(readPositions(in), readPositions(in)))
+            .add(
+                    Result.LookedUp.class,
+                    (result, out) -> StoredOutcome.writeAllWithAttempts(result.outcomes(), out),
+                    in -> new Result.LookedUp(StoredOutcome.readAllWithAttempts(in)));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
@@ -142,6 +157,11 @@ public final class ResultCodec {
 
     /** The tag of a {@link Result.Refused} that names a queue. */
     private static final int REFUSED_BY_QUEUE = 25;
+
+    // The tags of level 10.
+    private static final int LEASED_WITH_PROGRESS = 27;
+    private static final int SETTLED_WITH_CANCELLED = 28;
+    private static final int LOOKED_UP_WITH_ATTEMPTS = 29;
 
     private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
@@ -198,6 +218,14 @@ public final class ResultCodec {
             return REFUSED_BY_QUEUE;
         } else if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return refused.tenant() == null ? REFUSED_MESSAGE : REFUSED_TENANT;
+        } else if (result instanceof Result.Settled settled
+                && !settled.cancelled().isEmpty()) {
+            return SETTLED_WITH_CANCELLED;
+        } else if (result instanceof Result.LookedUp found
+                && found.outcomes().stream().anyMatch(each -> each.attempts() != null)) {
+            return LOOKED_UP_WITH_ATTEMPTS;
+        } else if (result instanceof Result.Leased leased && leased.progress() != null) {
+            return LEASED_WITH_PROGRESS;
         } else if (result instanceof Result.Leased leased
                 && (leased.expirations() != Result.Leased.NOT_REPORTED || leased.runEnd() > 0)) {
             return LEASED_WITH_ORDER;
@@ -279,6 +307,17 @@ public final class ResultCodec {
         return readLeased(in, in.getNumber("time of the first delivery")).withOrder(expirations, runEnd);
     }
 
+    private static void writeLeasedWithProgress(Result.Leased leased, WireWriter out) {
+        Result.Checkpoint progress = Objects.requireNonNull(leased.progress());
+        writeLeasedWithOrder(leased, out);
+        out.putVarint(progress.bodyQueue()).putVarint(progress.body());
+    }
+
+    private static Result.Leased readLeasedWithProgress(WireReader in) {
+        return readLeasedWithOrder(in)
+                .withProgress(new Result.Checkpoint(in.getNumber("body queue"), in.getNumber("id of a body")));
+    }
+
     private static void writeRuns(Result.Runs runs, WireWriter out) {
         out.putVarint(runs.parts().size());
         runs.parts().forEach(part -> write(part, out));
@@ -341,23 +380,23 @@ public final class ResultCodec {
         return new Result.SentEach(ids);
     }
 
-    private static void writeSettled(Result.Settled settled, WireWriter out) {
-        out.putVarint(settled.stale().size());
+    private static void writePositions(List<Integer> positions, WireWriter out) {
+        out.putVarint(positions.size());
         int previous = -1;
-        for (int position : settled.stale()) {
+        for (int position : positions) {
             out.putVarint(position - previous - 1);
             previous = position;
         }
     }
 
-    private static Result.Settled readSettled(WireReader in) {
-        int count = in.getCount(0, DeliveryCommand.MAX_DELIVERIES, 1, "number of stale deliveries");
-        List<Integer> stale = new ArrayList<>(count);
+    private static List<Integer> readPositions(WireReader in) {
+        int count = in.getCount(0, DeliveryCommand.MAX_DELIVERIES, 1, "number of deliveries");
+        List<Integer> positions = new ArrayList<>(count);
         int previous = -1;
         for (int i = 0; i < count; i++) {
             previous += 1 + (int) in.getVarint(0, DeliveryCommand.MAX_DELIVERIES - 2L - previous, "position delta");
-            stale.add(previous);
+            positions.add(previous);
         }
-        return new Result.Settled(stale);
+        return positions;
     }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param bodyQueue with {@code body}, the log location of its result or error text; 0 if it has none
  * @param movedTo the queue that has stored the message again; null if it has not moved, or that queue was deleted
  * @param movedId its id there, or 0
+ * @param attempts null unless it is pending and has been delivered. If its queue keeps no outcomes, also unless it has progress
  */
 public record StoredOutcome(
         long id,
@@ -21,12 +22,33 @@ public record StoredOutcome(
         long bodyQueue,
         long body,
         @Nullable String movedTo,
-        long movedId) {
+        long movedId,
+        @Nullable Attempts attempts) {
+
+    /**
+     * What the deliveries of a pending message have left. Its last error is the outcome's body.
+     *
+     * @param progressBody the location of its progress in the outcome's body queue, or 0
+     */
+    public record Attempts(StoredState state, int deliveries, long progressBody) {}
     /** The most lookups in one request of a client. */
     public static final int MAX_PER_REQUEST = 500;
 
     public StoredOutcome(long id, OutcomeKind kind) {
         this(id, kind, 0, 0, null, 0);
+    }
+
+    public StoredOutcome(long id, OutcomeKind kind, long bodyQueue, long body, @Nullable String movedTo, long movedId) {
+        this(id, kind, bodyQueue, body, movedTo, movedId, null);
+    }
+
+    /** Returns 0 if it has no progress. */
+    public long progressBody() {
+        return attempts == null ? 0 : attempts.progressBody;
+    }
+
+    public StoredOutcome withoutAttempts() {
+        return attempts == null ? this : new StoredOutcome(id, kind);
     }
 
     public boolean hasBody() {
@@ -55,5 +77,32 @@ public record StoredOutcome(
                     in.getNumber("id of a successor")));
         }
         return outcomes;
+    }
+
+    static void writeAllWithAttempts(List<StoredOutcome> outcomes, WireWriter out) {
+        writeAll(outcomes, out);
+        for (StoredOutcome outcome : outcomes) {
+            Attempts attempts = outcome.attempts;
+            out.putFlag(attempts != null);
+            if (attempts != null) {
+                out.putVarint(attempts.state.number())
+                        .putVarint(attempts.deliveries)
+                        .putVarint(attempts.progressBody);
+            }
+        }
+    }
+
+    static List<StoredOutcome> readAllWithAttempts(WireReader in) {
+        List<StoredOutcome> outcomes = readAll(in);
+        outcomes.replaceAll(each -> in.getFlag() ? each.readAttempts(in) : each);
+        return outcomes;
+    }
+
+    private StoredOutcome readAttempts(WireReader in) {
+        var read = new Attempts(
+                StoredState.of((int) in.getVarint(0, StoredState.DELAYED.number(), "state of a pending message")),
+                in.getSmallNumber("number of deliveries"),
+                in.getNumber("id of a body"));
+        return new StoredOutcome(id, kind, bodyQueue, body, movedTo, movedId, read);
     }
 }

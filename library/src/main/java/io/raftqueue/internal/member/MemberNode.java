@@ -7,6 +7,8 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
@@ -119,6 +121,11 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     protected OutcomeSource outcomeSource() {
         return new MemberOutcomes(replica, threads.readers());
+    }
+
+    @Override
+    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
+        return new MemberOutcomes(replica, threads.readers()).progress(queue.name(), ids);
     }
 
     @Override

@@ -1,13 +1,19 @@
 package io.raftqueue.internal.member;
 
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.OutcomeSource;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.replica.runtime.Replica;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds outcomes in a member's own state and log.
@@ -32,14 +38,37 @@ record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSourc
 
     /** The body may have been rewritten or released since the lookup, which is then repeated. */
     private CompletableFuture<Report> withBody(OutcomeLookup lookup, StoredOutcome outcome) {
-        if (!outcome.hasBody()) {
+        if (!outcome.hasBody() && outcome.progressBody() == 0) {
             return CompletableFuture.completedFuture(new Report(outcome, null));
         }
         return CompletableFuture.supplyAsync(
-                        () -> new Report(outcome, replica.body(outcome.bodyQueue(), outcome.body())), readers)
+                        () -> new Report(
+                                outcome, read(outcome, outcome.body()), read(outcome, outcome.progressBody()), 0),
+                        readers)
                 .exceptionallyCompose(failure -> replica.outcomes(List.of(lookup))
                         .thenCompose(now -> now.get(0).equals(outcome)
                                 ? CompletableFuture.failedFuture(failure)
                                 : withBody(lookup, now.get(0))));
+    }
+
+    private @Nullable MessageBody read(StoredOutcome outcome, long body) {
+        return body == 0 ? null : replica.body(outcome.bodyQueue(), body);
+    }
+
+    /** See {@link io.raftqueue.internal.spi.InternalNode#progress}. */
+    Map<Long, EncodedMessage> progress(String queue, List<Long> ids) {
+        Map<Long, EncodedMessage> values = new HashMap<>();
+        List<OutcomeLookup> lookups =
+                ids.stream().map(id -> new OutcomeLookup(queue, id)).toList();
+        for (StoredOutcome outcome : Calls.await(replica.outcomes(lookups))) {
+            MessageBody value = outcome.progressBody() == 0
+                    ? null
+                    : Calls.await(withBody(new OutcomeLookup(queue, outcome.id()), outcome))
+                            .progress();
+            if (value != null) {
+                values.put(outcome.id(), FetchedMessage.encoded(outcome.id(), value));
+            }
+        }
+        return values;
     }
 }

@@ -42,21 +42,7 @@ final class AckResults {
 
     <R> MessageBody encode(String queue, R result, PayloadCodec<R> codec) {
         Objects.requireNonNull(result, "result");
-        Objects.requireNonNull(codec, "codec");
-        MessageBody body;
-        try {
-            EncodedPayload encoded = Objects.requireNonNull(codec.encode(result), "the codec returned null");
-            body = new MessageBody(
-                    encoded.bytes(), encoded.contentType(), encoded.headers(), node.clock.currentTimeMillis(), null);
-        } catch (Throwable e) {
-            Payloads.restoreInterrupt(e);
-            throw new CodecException(
-                    "a result in queue " + queue + ", a " + result.getClass().getName() + ", cannot be encoded by "
-                            + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage)
-                            + "; its message was not acknowledged",
-                    null,
-                    e);
-        }
+        MessageBody body = encode("a result in queue " + queue, "its message was not acknowledged", result, codec);
         SizeLimit exceeded = SizeLimit.exceededBy(body, node.limits.maxMessageBytes());
         if (exceeded == SizeLimit.PAYLOAD || exceeded == SizeLimit.METADATA) {
             throw new MessageTooLargeException(
@@ -71,13 +57,33 @@ final class AckResults {
         return body;
     }
 
-    static <R> R decode(String queue, EncodedMessage result, PayloadCodec<R> codec) {
+    /** Encodes a result or a progress value. The subject and the consequence are for the exception. */
+    <R> MessageBody encode(String subject, String consequence, R value, PayloadCodec<R> codec) {
+        Objects.requireNonNull(codec, "codec");
+        try {
+            EncodedPayload encoded = Objects.requireNonNull(codec.encode(value), "the codec returned null");
+            return new MessageBody(
+                    encoded.bytes(), encoded.contentType(), encoded.headers(), node.clock.currentTimeMillis(), null);
+        } catch (Throwable e) {
+            Payloads.restoreInterrupt(e);
+            throw new CodecException(
+                    subject + ", a " + value.getClass().getName() + ", cannot be encoded by "
+                            + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage) + "; "
+                            + consequence,
+                    null,
+                    e);
+        }
+    }
+
+    /** Decodes what the noun names: a result or progress. */
+    static <R> R decode(String noun, String queue, EncodedMessage result, PayloadCodec<R> codec) {
         try {
             return Objects.requireNonNull(codec.decode(result), "the codec returned null");
         } catch (Throwable e) {
             Payloads.restoreInterrupt(e);
             throw new CodecException(
-                    "the result of message " + result.id() + " of queue " + queue + " (" + result.contentType() + ", "
+                    "the " + noun + " of message " + result.id() + " of queue " + queue + " (" + result.contentType()
+                            + ", "
                             + result.payload().length + " bytes) cannot be decoded by "
                             + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage)
                             + "; it is in this exception, see undecoded()",

@@ -6,6 +6,7 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
@@ -91,6 +92,11 @@ final class ClientNode extends ReplicatedNode {
     @Override
     protected OutcomeSource outcomeSource() {
         return remote;
+    }
+
+    @Override
+    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
+        return Map.of();
     }
 
     @Override

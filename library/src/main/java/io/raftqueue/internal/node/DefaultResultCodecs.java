@@ -3,15 +3,21 @@ package io.raftqueue.internal.node;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.raftqueue.codec.JsonCodec;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.spi.ResultCodecs;
 import java.lang.reflect.Type;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the codec of a result that is set or read without one.
+ * Chooses the codec of a result or progress value that is set or read without one.
  *
  * @param payloads the codec of the queue handle
  */
 record DefaultResultCodecs(PayloadCodec<?> payloads) {
+
+    private static final Pattern JSON_TYPE = Pattern.compile("(?i)[^;]*[/+]json\\s*(;.*)?");
+
     @SuppressWarnings("unchecked") // the class is that of the value
     PayloadCodec<Object> forWriting(Object value) {
         if (payloads instanceof ResultCodecs own) {
@@ -24,7 +30,9 @@ record DefaultResultCodecs(PayloadCodec<?> payloads) {
 
     /** Text and bytes may have been stored as JSON or as they are, so the content type decides. */
     @SuppressWarnings("unchecked") // the type has been compared
-    <R> PayloadCodec<R> forReading(Class<R> type, boolean storedAsJson) {
+    <R> PayloadCodec<R> forReading(Class<R> type, @Nullable MessageBody stored) {
+        boolean storedAsJson =
+                stored != null && JSON_TYPE.matcher(stored.contentType()).matches();
         boolean verbatim = type == String.class || type == byte[].class;
         if (payloads instanceof ResultCodecs own && !(verbatim && storedAsJson)) {
             return own.forResult(type);

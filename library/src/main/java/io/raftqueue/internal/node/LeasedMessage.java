@@ -1,10 +1,13 @@
 package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.Message;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
+import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Feature;
@@ -15,6 +18,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +64,15 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     /** What its ack stores, or null. */
     volatile @Nullable MessageBody result;
+
+    /** See {@link #isCancelled}. */
+    volatile boolean cancelled;
+
+    /** Whether {@link #progress} has told the handler to stop. */
+    private volatile boolean stopped;
+
+    @GuardedBy("this")
+    private @Nullable ProgressWriter progressWriter;
 
     private volatile boolean returned;
 
@@ -297,11 +310,79 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public <R> void setResult(R value, PayloadCodec<R> codec) {
-        Attempt<T> attempt = lastAttempt;
-        if (settled && (attempt == null || !attempt.done().isCompletedExceptionally())) {
+        if (isSettledForGood()) {
             throw new IllegalStateException(this + " is already settled: set its result before the ack");
         }
         result = leases.node.results.encode(fetched.queue(), value, codec);
+    }
+
+    private boolean isSettledForGood() {
+        Attempt<T> attempt = lastAttempt;
+        return settled && (attempt == null || !attempt.done().isCompletedExceptionally());
+    }
+
+    @Override
+    public void progress(Object value) {
+        progress(value, leases.resultCodecs().forWriting(Objects.requireNonNull(value, "value")));
+    }
+
+    @Override
+    public <R> void progress(R value, PayloadCodec<R> codec) {
+        if (isSettledForGood()) {
+            throw new IllegalStateException(this + " is already settled, so it takes no more progress");
+        } else if (cancelled || ended) {
+            stopped = true;
+            managedByHandler = true;
+            throw cancelled
+                    ? new StaleDeliveryException(
+                            ErrorCause.of(ErrorCode.CANCELLED, fetched.queue()),
+                            "message " + id() + " of queue " + fetched.queue() + " was cancelled: stop processing it")
+                    : leases.stale(id());
+        }
+        leases.node.checkRunning();
+        progressWriter().report(new LongJobs(leases.queue).encodeProgress(value, codec));
+    }
+
+    private synchronized ProgressWriter progressWriter() {
+        if (progressWriter == null) {
+            new LongJobs(leases.queue).requireProgress();
+            progressWriter = leases.node.progressWriters.create(leases.queue, this);
+        }
+        return progressWriter;
+    }
+
+    @Override
+    public void flushProgress() {
+        leases.node.progressWriters.flush(fetched.queue(), List.of(deliveryId()));
+    }
+
+    @Override
+    public <R> @Nullable R checkpoint(Class<R> type) {
+        return checkpoint(leases.resultCodecs().forReading(type, fetched.progress()));
+    }
+
+    @Override
+    public <R> @Nullable R checkpoint(PayloadCodec<R> codec) {
+        var unused = fetched.readBody(); // throws if the progress may not have been read
+        MessageBody stored = fetched.progress();
+        return stored == null
+                ? null
+                : AckResults.decode("progress", fetched.queue(), FetchedMessage.encoded(id(), stored), codec);
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    @Override
+    public boolean isStoppedBy(Throwable failure) {
+        return stopped && Causes.includes(failure, StaleDeliveryException.class);
+    }
+
+    @Override
+    public boolean isLastAttempt(int maxDeliveries) {
+        return !cancelled && LeasedDelivery.super.isLastAttempt(maxDeliveries);
     }
 
     @Override
@@ -362,6 +443,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     @Override
+    public void release(Duration delay) {
+        settle(new LongJobs(leases.queue).postponement(delay));
+    }
+
+    @Override
     public void extend(Duration time) {
         managedByHandler = true;
         settle(Settlement.extend(time));
@@ -374,7 +460,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void close() {
-        if (settled) {
+        if (settled || (stopped && ended)) {
             return;
         }
         try {

@@ -62,7 +62,7 @@ final class Leases<T> implements WorkSource<T> {
 
     private static final int MIN_BACKLOG = 100;
 
-    private final ReplicatedQueue<T> queue;
+    final ReplicatedQueue<T> queue;
     final ReplicatedNode node;
     private final LimitedWarnings expiredLeases = new LimitedWarnings(100, LOG::warn);
     private final LimitedWarnings refusedResults = new LimitedWarnings(100, LOG::warn);
@@ -248,6 +248,7 @@ final class Leases<T> implements WorkSource<T> {
         CompletableFuture<List<LeasedDelivery<T>>> done = Calls.completeOn(
                 result,
                 response -> {
+                    markCancelled(batch, response);
                     Set<Integer> stale = new HashSet<>(stale(response, batch.size()));
                     for (int i = 0; i < batch.size(); i++) {
                         batch.get(i).onSettled(settlement, stale.contains(i), submittedAt);
@@ -263,8 +264,10 @@ final class Leases<T> implements WorkSource<T> {
         return done;
     }
 
-    private CompletableFuture<Result> submit(
-            long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
+    CompletableFuture<Result> submit(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
+        if (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE) {
+            node.progressWriters.flush(queue.name(), deliveries);
+        }
         UnaryOperator<Command> position = queue.nextPosition();
         CompletableFuture<Result> response = queue.propose(command(queueUid, deliveries, settlement), position);
         if (settlement.error() == null) {
@@ -283,6 +286,12 @@ final class Leases<T> implements WorkSource<T> {
         return result instanceof Result.Settled settled
                 ? settled.stale()
                 : IntStream.range(0, deliveries).boxed().toList(); // the queue no longer exists
+    }
+
+    private void markCancelled(List<LeasedMessage<T>> batch, Result result) {
+        if (result instanceof Result.Settled settled) {
+            settled.cancelled().forEach(position -> batch.get(position).cancelled = true);
+        }
     }
 
     private Command command(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
@@ -322,6 +331,9 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Logs the reason if this settlement dead-lettered the message. */
     void logIfDeadLettered(LeasedMessage<T> message, Settlement settlement) {
+        if (message.cancelled) {
+            return;
+        }
         boolean rejected = settlement.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
         if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(maxDeliveries()))) {
@@ -350,13 +362,14 @@ final class Leases<T> implements WorkSource<T> {
     private CompletableFuture<?> extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
         long submittedAt = node.clock.leaseNanoTime();
         Settlement settlement = Settlement.extend(Duration.ofNanos(leaseNanos));
-        return settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement)
-                .whenComplete((positions, failure) -> {
+        return submit(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement)
+                .whenComplete((result, failure) -> {
                     if (failure != null) {
                         LOG.debug("leases of queue {} were not extended", queue.name(), failure);
                         return;
                     }
-                    Set<Integer> stale = new HashSet<>(positions);
+                    markCancelled(leased, result);
+                    Set<Integer> stale = new HashSet<>(stale(result, leased.size()));
                     for (int i = 0; i < leased.size(); i++) {
                         LeasedMessage<T> item = leased.get(i);
                         if (!stale.contains(i)) {
@@ -378,7 +391,7 @@ final class Leases<T> implements WorkSource<T> {
      * Runs an action that parses receipts. A member that has just started may not know the receipt secret yet, so it
      * catches up first rather than reject valid receipts.
      */
-    private <V> CompletableFuture<V> withReceiptSecret(Supplier<CompletableFuture<V>> action) {
+    <V> CompletableFuture<V> withReceiptSecret(Supplier<CompletableFuture<V>> action) {
         return node.backend.secret() != 0
                 ? action.get()
                 : node.backend
@@ -387,7 +400,7 @@ final class Leases<T> implements WorkSource<T> {
                         .thenComposeAsync(allowed -> action.get(), node.threads);
     }
 
-    private Receipts.ParsedReceipt readReceipt(String receipt) {
+    Receipts.ParsedReceipt readReceipt(String receipt) {
         try {
             return node.receipts.read(receipt);
         } catch (IllegalArgumentException foreign) {
@@ -413,7 +426,7 @@ final class Leases<T> implements WorkSource<T> {
     /** Settles deliveries by receipt, and returns the stale receipts. */
     CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement settlement) {
         node.workers.onSettling(receipts, settlement);
-        // Only a worker defers messages: the time of an application's release has no meaning.
+        // A public Settlement's time has no meaning for a release.
         Settlement applied = settlement.kind() == Settlement.Kind.RELEASE ? Settlement.release() : settlement;
         return withReceiptSecret(() -> settleReceipts(receipts, applied));
     }

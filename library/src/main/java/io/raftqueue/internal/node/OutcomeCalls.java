@@ -5,6 +5,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.OutcomeSource.Report;
 import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls of one node or client that look up an outcome, or wait for it. A call reads linearizably, waits while the message
@@ -37,6 +39,13 @@ final class OutcomeCalls {
 
     MessageOutcome find(ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup) {
         return describe(queue, Calls.await(start(queue, handle, lookup, Duration.ZERO)));
+    }
+
+    <R> @Nullable R progress(ReplicatedQueue<?> queue, Lifecycle handle, OutcomeLookup lookup, Class<R> type) {
+        Report report = Calls.await(start(queue, handle, lookup, Duration.ZERO));
+        return report.outcome().kind() == OutcomeKind.NOT_KEPT && report.progress() == null
+                ? null
+                : describe(queue, report).progress(type);
     }
 
     CompletableFuture<MessageOutcome> await(
@@ -68,6 +77,8 @@ final class OutcomeCalls {
             long remaining = end - node.clock.nanoTime();
             if (failure != null) {
                 call.completeExceptionally(Causes.unwrap(failure));
+            } else if (report.outcome().kind() == OutcomeKind.NOT_KEPT && wait.compareTo(Duration.ZERO) > 0) {
+                call.complete(new Report(report.outcome().withoutAttempts(), null)); // nothing would end the wait
             } else if (!report.outcome().kind().isPending() || remaining <= 0) {
                 call.complete(report);
             } else {

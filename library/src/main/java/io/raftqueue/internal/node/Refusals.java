@@ -96,6 +96,7 @@ final class Refusals {
             case NO_SUCH_QUEUE,
                     LEASED,
                     NO_SUCH_SESSION,
+                    IS_DEAD_LETTER,
                     REQUEST_OVER,
                     PASSED_OVER,
                     QUEUE_REQUIRED,

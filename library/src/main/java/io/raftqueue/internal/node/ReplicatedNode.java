@@ -47,6 +47,7 @@ import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.JobReceipts;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Name;
@@ -100,6 +101,7 @@ public abstract class ReplicatedNode implements InternalNode {
     final Refusals refusals;
     protected final MovedCounts movedCounts;
     final AckResults results = new AckResults(this);
+    final ProgressWriters progressWriters = new ProgressWriters();
     final OutcomeCalls outcomes = new OutcomeCalls(this);
     final EffectWarnings warnings = new EffectWarnings(this);
     final Traces traces;
@@ -362,6 +364,11 @@ public abstract class ReplicatedNode implements InternalNode {
     }
 
     @Override
+    public JobReceipts jobs(RaftQueue<?> queue) {
+        return new LongJobs((ReplicatedQueue<?>) queue);
+    }
+
+    @Override
     public <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec) {
         return queue(name, codec, () -> {});
     }
@@ -608,6 +615,7 @@ public abstract class ReplicatedNode implements InternalNode {
         try {
             if (graceful) {
                 workers.closeAll();
+                progressWriters.flushAll();
             }
             lifecycle.stop(exception);
             outcomes.stopAll(exception);

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.BatchHandler;
+import io.raftqueue.CancelResult;
 import io.raftqueue.Cancellation;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.DeadLetters;
@@ -248,6 +249,16 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             return new Cancellation(cancelled.id(), cancelled.leasedId());
         }
         throw node.refusals.of(name, result);
+    }
+
+    @Override
+    public CancelResult cancel(long id) {
+        return new LongJobs(this).cancel(id);
+    }
+
+    @Override
+    public <R> @Nullable R progress(long id, Class<R> type) {
+        return node.outcomes.progress(this, handle.lifecycle, new OutcomeLookup(name, id), type);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.raftqueue.MessageOutcome;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.text.ContentTypes;
@@ -22,7 +23,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * mapper that ignores Jackson's annotations, such as Gson.
  */
 final class ReportedOutcome extends AbstractMap<String, Object> implements MessageOutcome {
-    private static final Pattern JSON_TYPE = Pattern.compile("(?i)[^;]*[/+]json\\s*(;.*)?");
 
     /** Reads decimals exactly, so that they are written again as they were. */
     private static final ObjectReader ANY_JSON = new ObjectMapper()
@@ -44,14 +43,15 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
     /** Its result or error text. */
     private final @Nullable MessageBody body;
 
+    private final @Nullable MessageBody progress;
     private final DefaultResultCodecs codecs;
 
-    private ReportedOutcome(
-            String queue, StoredOutcome stored, State state, @Nullable MessageBody body, DefaultResultCodecs codecs) {
+    private ReportedOutcome(String queue, OutcomeSource.Report report, State state, DefaultResultCodecs codecs) {
         this.queue = queue;
-        this.stored = stored;
+        this.stored = report.outcome();
         this.state = state;
-        this.body = body;
+        this.body = report.body();
+        this.progress = report.progress();
         this.codecs = codecs;
     }
 
@@ -60,7 +60,8 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
      * @throws IllegalArgumentException if the queue cannot tell
      */
     static MessageOutcome of(String queue, OutcomeSource.Report report, boolean supported, DefaultResultCodecs codecs) {
-        State state = switch (report.outcome().kind()) {
+        StoredOutcome.Attempts attempts = report.outcome().attempts();
+        State state = switch (attempts == null ? report.outcome().kind() : OutcomeKind.of(attempts.state())) {
             case READY -> State.READY;
             case LEASED -> State.LEASED;
             case DELAYED -> State.DELAYED;
@@ -79,7 +80,7 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
                         "queue " + queue
                                 + " is a topic, and a forwarded send has no outcome: each subscriber has a copy with an id of its own; look it up in a subscriber by its key");
         };
-        return new ReportedOutcome(queue, report.outcome(), state, report.body(), codecs);
+        return new ReportedOutcome(queue, report, state, codecs);
     }
 
     @Override
@@ -94,17 +95,13 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
 
     @Override
     public <R> @Nullable R result(Class<R> type) {
-        return result(codecs.forReading(type, isJson()));
-    }
-
-    private boolean isJson() {
-        return body != null && JSON_TYPE.matcher(body.contentType()).matches();
+        return result(codecs.forReading(type, body));
     }
 
     @Override
     public <R> @Nullable R result(PayloadCodec<R> codec) {
         return state == State.DONE && body != null
-                ? AckResults.decode(queue, FetchedMessage.encoded(id(), body), codec)
+                ? AckResults.decode("result", queue, FetchedMessage.encoded(id(), body), codec)
                 : null;
     }
 
@@ -113,6 +110,28 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
         return state == State.DEAD && body != null
                 ? new String(body.payload(), StandardCharsets.UTF_8)
                 : stored.kind().defaultError();
+    }
+
+    @Override
+    public <R> @Nullable R progress(Class<R> type) {
+        return progress(codecs.forReading(type, progress));
+    }
+
+    @Override
+    public <R> @Nullable R progress(PayloadCodec<R> codec) {
+        return progress == null
+                ? null
+                : AckResults.decode("progress", queue, FetchedMessage.encoded(id(), progress), codec);
+    }
+
+    @Override
+    public int deliveryCount() {
+        return stored.attempts() == null ? 0 : stored.attempts().deliveries();
+    }
+
+    @Override
+    public @Nullable String lastError() {
+        return isPending() && body != null ? new String(body.payload(), StandardCharsets.UTF_8) : null;
     }
 
     @Override
@@ -144,27 +163,41 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
         }
         if (state == State.DONE && body != null) {
             json.put("contentType", body.contentType());
-            if (!embed(body, json)) {
-                json.put("resultBase64", Base64.getEncoder().encodeToString(body.payload()));
-            }
+            add("result", body, json);
+        }
+        if (deliveryCount() > 0) {
+            json.put("deliveryCount", deliveryCount());
+        }
+        String lastError = lastError();
+        if (lastError != null) {
+            json.put("lastError", lastError);
+        }
+        if (progress != null) {
+            add("progress", progress, json);
         }
         return json;
     }
 
-    /** Adds a result that is JSON or text. Returns false for any other, also if it is not what its content type says. */
-    private static boolean embed(MessageBody result, Map<String, Object> json) {
+    private static void add(String field, MessageBody value, Map<String, Object> json) {
+        if (!embed(field, value, json)) {
+            json.put(field + "Base64", Base64.getEncoder().encodeToString(value.payload()));
+        }
+    }
+
+    /** Adds a value that is JSON or text. Returns false for any other, also if it is not what its content type says. */
+    private static boolean embed(String field, MessageBody result, Map<String, Object> json) {
         try {
             if (ContentTypes.isJson(result.contentType())) {
-                json.put("result", ANY_JSON.readValue(result.payload()));
+                json.put(field, ANY_JSON.readValue(result.payload()));
             } else if (ContentTypes.isUtf8Text(result.contentType())) {
                 json.put(
-                        "result",
+                        field,
                         StandardCharsets.UTF_8
                                 .newDecoder()
                                 .decode(ByteBuffer.wrap(result.payload()))
                                 .toString());
             }
-            return json.containsKey("result");
+            return json.containsKey(field);
         } catch (IOException | NumberFormatException malformed) {
             return false;
         }

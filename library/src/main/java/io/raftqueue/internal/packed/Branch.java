@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An inner node. */
 final class Branch extends Node {
-    static final int HEAP_BYTES = 760;
+    static final int HEAP_BYTES = 768;
 
     /** Small, because a change summarizes all children again. */
     private static final int MAX_CHILDREN = 32;

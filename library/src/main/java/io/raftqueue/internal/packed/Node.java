@@ -16,6 +16,7 @@ abstract sealed class Node permits Page, Branch {
     private long summary1;
     private long summary2;
     private long summary3;
+    private long summary4;
 
     Node(Object owner) {
         this.owner = owner;
@@ -39,7 +40,8 @@ abstract sealed class Node permits Page, Branch {
             case 0 -> summary0;
             case 1 -> summary1;
             case 2 -> summary2;
-            default -> summary3;
+            case 3 -> summary3;
+            default -> summary4;
         };
     }
 
@@ -49,7 +51,8 @@ abstract sealed class Node permits Page, Branch {
             case 0 -> summary0 = value;
             case 1 -> summary1 = value;
             case 2 -> summary2 = value;
-            default -> summary3 = value;
+            case 3 -> summary3 = value;
+            default -> summary4 = value;
         }
     }
 

@@ -24,7 +24,7 @@ final class Page extends Node {
     private static final int SPARE_ROWS = 8;
 
     /** This object, the headers of its arrays, and padding. */
-    private static final int OVERHEAD_BYTES = 136;
+    private static final int OVERHEAD_BYTES = 144;
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Summary {
     /** The most summaries of one table. */
-    private static final int MAX_SUMMARIES = 4;
+    private static final int MAX_SUMMARIES = 5;
 
     final int number;
     final int column;
@@ -30,7 +30,7 @@ public final class Summary {
      * Returns the union of the bit sets that a function derives from the column. A row matches if it has any of the wanted
      * bits.
      *
-     * @param number 0 to 3, and different for each summary of a table
+     * @param number 0 to 4, and different for each summary of a table
      */
     public static Summary union(int number, int column, LongUnaryOperator bits) {
         return new Summary(number, column, bits);

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -18,6 +19,7 @@ import io.raftqueue.internal.command.Rewritten;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Unsubscribe;
 import java.util.List;
@@ -162,7 +164,19 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     @Override
     public Result visit(DeliveryCommand.Extend command, BatchContext batch) {
         QueueData queue = touch(command, command.queueUid(), batch);
-        return queue == null ? allStale(command) : batch.deliveries.extend(queue, command);
+        return queue == null ? allStale(command) : LongJobRules.extend(command, queue, batch);
+    }
+
+    @Override
+    public Result visit(StoreProgress command, BatchContext batch) {
+        QueueData queue = touch(command, command.queueUid(), batch);
+        return queue == null ? allStale(command) : LongJobRules.storeProgress(command, queue, batch);
+    }
+
+    @Override
+    public Result visit(CancelMessage command, BatchContext batch) {
+        QueueData queue = touch(command, batch);
+        return queue == null ? new Result.Cancelled(0, 0) : LongJobRules.cancel(command.id(), queue, batch);
     }
 
     @Override

@@ -664,7 +664,8 @@ final class DeliveryRules {
 
     /** Counts the end of a lease as a failure. A nack that follows the expiry of its lease is not counted again. */
     private void countFailure(QueueData queue, TrackedMessage message) {
-        if (rules.has(Rule.RECORDS_FAILURES) && message.state == StoredState.LEASED) {
+
+        if (rules.has(Rule.RECORDS_FAILURES) && message.state == StoredState.LEASED && !message.cancelled) {
             queue.counters.failed++;
         }
     }
@@ -692,6 +693,7 @@ final class DeliveryRules {
 
     private void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {
         message.fence();
+        queue.bodies.releaseProgress(message, runs);
         queue.onDeadLettered(message.id, runs);
         queue.tracked.setState(message, reason, diedAt());
     }

@@ -34,7 +34,10 @@ final class LeaseResults {
                 head.deliveries,
                 entry,
                 millis,
-                withTime ? head.firstDeliveredAtMillis : 0);
+                withTime ? head.firstDeliveredAtMillis : 0,
+                Result.Leased.NOT_REPORTED,
+                0,
+                head.progressBody == 0 ? null : new Result.Checkpoint(queue.bodies.secondary.uid(), head.progressBody));
     }
 
     /** Returns the first run of these deliveries that can still be settled. */
@@ -46,6 +49,7 @@ final class LeaseResults {
             boolean follows = message != null
                     && head != null
                     && message.bodyQueue == head.bodyQueue
+                    && message.progressBody == head.progressBody
                     && message.body == head.body + run.size();
             if (follows) {
                 run.add(message);

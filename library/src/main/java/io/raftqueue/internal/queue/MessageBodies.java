@@ -85,6 +85,23 @@ final class MessageBodies {
     void release(TrackedMessage message, ChangeRuns runs) {
         releaseOne(message.bodyQueue, message.body, message.bytes + message.metadataBytes, runs);
         releaseError(message, runs);
+        releaseProgress(message, runs);
+    }
+
+    void releaseProgress(TrackedMessage message, ChangeRuns runs) {
+        if (message.progressBody > 0) {
+            releaseOne(secondary.uid(), message.progressBody, message.progressBytes, runs);
+            message.progressBody = 0;
+            message.progressBytes = 0;
+        }
+    }
+
+    /** Stores the progress in the batch's current slot with the message, replacing any earlier value. */
+    void setProgress(TrackedMessage message, MessageBody value, BatchContext batch) {
+        long body = secondary.add(batch.slot, batch.uids, batch.runs);
+        releaseProgress(message, batch.runs);
+        message.progressBody = body;
+        message.progressBytes = storedBytes(value, batch.queues.rules());
     }
 
     /** Releases the message's last error text. */
@@ -130,6 +147,9 @@ final class MessageBodies {
         } else if (message.errorBody == body && secondary.uid() == bodyQueue) {
             message.errorBody = secondary.add(slot, uids, runs);
             releaseOne(bodyQueue, body, message.errorBytes, runs);
+        } else if (message.progressBody == body && secondary.uid() == bodyQueue) {
+            message.progressBody = secondary.add(slot, uids, runs);
+            releaseOne(bodyQueue, body, message.progressBytes, runs);
         }
     }
 

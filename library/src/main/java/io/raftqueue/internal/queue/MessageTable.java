@@ -70,7 +70,9 @@ final class MessageTable {
     private static final int METADATA_BYTES = 22;
     private static final int TENANT = 23;
 
-    private static final int COLUMNS = 24;
+    private static final int PROGRESS_BODY = 24;
+    private static final int PROGRESS_BYTES = 25;
+    private static final int COLUMNS = 26;
 
     // Flags. Those that vary most come first, so that the column usually takes one byte.
     private static final int STATE_MASK = 7;
@@ -86,11 +88,13 @@ final class MessageTable {
     private static final int RELEASED = 1 << 14;
     private static final int EXPIRATIONS_SHIFT = 15;
     private static final int HAS_TENANT = 1 << 18;
+    private static final int CANCELLED = 1 << 19;
 
     private static final Summary TAGS = Summary.union(0, FLAGS, MessageTable::tags);
     private static final Summary DUE = Summary.minimum(1, DUE_AT);
     private static final Summary OLDEST_SECONDARY_BODY = Summary.minimum(2, SECONDARY_BODY);
     private static final Summary OLDEST_ERROR = Summary.minimum(3, ERROR_BODY);
+    private static final Summary OLDEST_PROGRESS = Summary.minimum(4, PROGRESS_BODY);
 
     /** Receives the number of a body, and the id of its message. */
     interface BodyVisitor {
@@ -113,8 +117,11 @@ final class MessageTable {
     private final Recipients recipients = new Recipients();
     private long bytes;
     private long metadataBytes;
-    private long errors;
-    private long errorBytes;
+
+    /** The number of error texts and progress values. */
+    private long notes;
+
+    private long noteBytes;
     private int undelivered;
     private long reads;
 
@@ -173,14 +180,14 @@ final class MessageTable {
         return bytes;
     }
 
-    /** Returns the approximate size of the bodies and error texts in the log. */
+    /** Returns the approximate size of the bodies, error texts and progress values in the log. */
     long logBytes() {
-        return BodyQueue.estimatedLogBytes(rows.size() + errors, bytes + metadataBytes + errorBytes);
+        return BodyQueue.estimatedLogBytes(rows.size() + notes, bytes + metadataBytes + noteBytes);
     }
 
     /** Includes the log's index of the bodies, which takes up to 4 bytes for each. */
     long heapBytes() {
-        return rows.heapBytes() + recipients.heapBytes() + 2 * (rows.size() + errors);
+        return rows.heapBytes() + recipients.heapBytes() + 2 * (rows.size() + notes);
     }
 
     @Nullable
@@ -224,10 +231,11 @@ final class MessageTable {
         return decode(rows.firstMatch(DUE, nextDue(), 0));
     }
 
-    /** Reports each rewritten body and error text that has a number below {@code end}. */
+    /** Reports each rewritten body, error text and progress value that has a number below {@code end}. */
     void forEachSecondaryBodyBelow(long end, BodyVisitor visitor) {
         forEachBelow(OLDEST_SECONDARY_BODY, SECONDARY_BODY, end, visitor);
         forEachBelow(OLDEST_ERROR, ERROR_BODY, end, visitor);
+        forEachBelow(OLDEST_PROGRESS, PROGRESS_BODY, end, visitor);
     }
 
     private void forEachBelow(Summary summary, int column, long end, BodyVisitor visitor) {
@@ -259,8 +267,8 @@ final class MessageTable {
         bytes += sign * message.bytes;
         metadataBytes += sign * message.metadataBytes;
         undelivered += message.entry == 0 ? sign : 0;
-        errors += message.errorBody > 0 ? sign : 0;
-        errorBytes += (long) sign * message.errorBytes;
+        notes += sign * (Long.signum(message.errorBody) + (long) Long.signum(message.progressBody));
+        noteBytes += (long) sign * (message.errorBytes + message.progressBytes);
     }
 
     Frozen freeze(Image image) {
@@ -280,6 +288,7 @@ final class MessageTable {
                 | (name != null ? NAMED : 0)
                 | (message.lostName ? LOST_NAME : 0)
                 | (message.purged ? PURGED : 0)
+                | (message.cancelled ? CANCELLED : 0)
                 | (message.released ? RELEASED : 0)
                 | (message.tenant != Tenants.NONE ? HAS_TENANT : 0)
                 | (message.expirations << EXPIRATIONS_SHIFT);
@@ -305,6 +314,8 @@ final class MessageTable {
         row[FIRST_DELIVERY] = message.firstDeliveredAtMillis;
         row[RUN_END] = message.runEnd == 0 ? 0 : message.runEnd - message.id + 1;
         row[TENANT] = message.tenant;
+        row[PROGRESS_BODY] = message.progressBody;
+        row[PROGRESS_BYTES] = message.progressBytes;
         return row;
     }
 
@@ -329,6 +340,7 @@ final class MessageTable {
         message.name = (flags & NAMED) == 0 ? null : new UUID(row.get(NAME_HIGH), row.get(NAME_LOW));
         message.lostName = (flags & LOST_NAME) != 0;
         message.purged = (flags & PURGED) != 0;
+        message.cancelled = (flags & CANCELLED) != 0;
         message.released = (flags & RELEASED) != 0;
         message.expirations = (flags >>> EXPIRATIONS_SHIFT) & TrackedMessage.MAX_EXPIRATIONS;
         boolean ready = message.state == StoredState.READY;
@@ -346,6 +358,8 @@ final class MessageTable {
         message.errorBytes = (int) row.get(ERROR_BYTES);
         message.firstDeliveredAtMillis = row.get(FIRST_DELIVERY);
         message.tenant = row.get(TENANT);
+        message.progressBody = row.get(PROGRESS_BODY);
+        message.progressBytes = (int) row.get(PROGRESS_BYTES);
         long toRunEnd = row.get(RUN_END);
         message.runEnd = toRunEnd == 0 ? 0 : id + toRunEnd - 1;
         return message;

@@ -42,13 +42,17 @@ final class OutcomeRules {
             return new StoredOutcome(id, OutcomeKind.FORWARDED);
         }
         OutcomeTable outcomes = queue.keptOutcomes();
-        if (outcomes == null) {
-            return new StoredOutcome(id, OutcomeKind.NOT_KEPT);
-        }
         TrackedMessage message = queue.tracked.find(id);
+        if (outcomes == null) {
+            return message != null && message.progressBody > 0
+                    ? withAttempts(queue, message, OutcomeKind.NOT_KEPT)
+                    : new StoredOutcome(id, OutcomeKind.NOT_KEPT);
+        }
         if (message != null) {
-            long error = message.state.isDead() ? message.errorBody : 0;
-            return describe(queue, id, OutcomeKind.of(message.state), error, null, 0);
+            OutcomeKind kind = OutcomeKind.of(message.state);
+            return kind.isPending() && message.entry > 0
+                    ? withAttempts(queue, message, kind)
+                    : describe(queue, id, kind, message.errorBody, null, 0);
         } else if (queue.range().has(id)) {
             return new StoredOutcome(id, OutcomeKind.READY);
         }
@@ -57,6 +61,11 @@ final class OutcomeRules {
             return describe(queue, id, entry.kind(), entry.body(), targetOf(entry, queue, queues), entry.targetId());
         }
         return new StoredOutcome(id, isBeingPurged(queue, id) ? OutcomeKind.CANCELLED : OutcomeKind.UNKNOWN);
+    }
+
+    private static StoredOutcome withAttempts(QueueData queue, TrackedMessage message, OutcomeKind kind) {
+        var attempts = new StoredOutcome.Attempts(message.state, message.deliveries, message.progressBody);
+        return new StoredOutcome(message.id, kind, queue.bodies.secondary.uid(), message.errorBody, null, 0, attempts);
     }
 
     private static boolean isBeingPurged(QueueData queue, long id) {

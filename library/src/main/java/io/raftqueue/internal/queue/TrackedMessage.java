@@ -93,8 +93,16 @@ final class TrackedMessage {
 
     int errorBytes;
 
-    /** Whether the queue was purged while the message was leased, so that it must not be redelivered. */
+    /** The number of its progress among the secondary bodies, or 0. A dead letter has none. */
+    long progressBody;
+
+    int progressBytes;
+
+    /** Whether it was purged or cancelled while it was leased, so that it must not be redelivered. */
     boolean purged;
+
+    /** Whether it is {@link #purged} by a cancellation. Only then is its holder told: a purge lets running jobs finish. */
+    boolean cancelled;
 
     /** 0 to {@link MessageBody#MAX_PRIORITY}; always 0 in a group. */
     byte priority;
@@ -135,7 +143,7 @@ final class TrackedMessage {
 
     /** Returns what the message counts toward the byte limit of a fetch. */
     long fetchBytes() {
-        return Math.max(bytes, maxBytes);
+        return Math.max(bytes, maxBytes) + progressBytes;
     }
 
     /** Whether it may have left a range before level 9, so that nothing bounds its size. */

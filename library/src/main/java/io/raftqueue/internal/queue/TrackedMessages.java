@@ -287,6 +287,7 @@ final class TrackedMessages {
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
                     && next.deliveries == head.deliveries
+                    && next.progressBody == head.progressBody
                     && next.expirations == head.expirations
                     && next.firstDeliveredAtMillis == head.firstDeliveredAtMillis;
             bytes[0] += next.fetchBytes();

@@ -50,6 +50,10 @@ final class TrackedMessagesCodec {
     private static final int TENANT = 1 << 21;
     private static final int SIZES = 1 << 22;
 
+    // From level 10 on.
+    private static final int PROGRESS = 1 << 23;
+    private static final int CANCELLED = 1 << 24;
+
     private TrackedMessagesCodec() {}
 
     /** @param tables with no id in common */
@@ -92,6 +96,7 @@ final class TrackedMessagesCodec {
                     | (message.entry == 0 ? 0 : DELIVERED)
                     | (message.errorBody == 0 ? 0 : ERROR)
                     | (message.purged ? PURGED : 0)
+                    | (message.cancelled ? CANCELLED : 0)
                     | (message.redelivered ? REDELIVERED : 0)
                     | (message.fenced ? FENCED : 0)
                     | (message.expires > 0 ? EXPIRES : 0)
@@ -106,6 +111,7 @@ final class TrackedMessagesCodec {
                     | (message.released ? RELEASED : 0)
                     | (message.expirations > 0 ? EXPIRATIONS : 0)
                     | (message.runEnd > 0 ? IN_RUN : 0)
+                    | (message.progressBody > 0 ? PROGRESS : 0)
                     | (message.tenant != Tenants.NONE ? TENANT : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
@@ -148,6 +154,9 @@ final class TrackedMessagesCodec {
             }
             if (message.tenant != Tenants.NONE) {
                 out.putVarint(message.tenant);
+            }
+            if (message.progressBody > 0) {
+                out.putVarint(message.progressBody).putVarint(message.progressBytes);
             }
             previous = message;
         }
@@ -281,6 +290,7 @@ final class TrackedMessagesCodec {
                 message.errorBytes = (int) in.getVarint(0, Integer.MAX_VALUE, "bytes of an error");
             }
             message.purged = (flags & PURGED) != 0;
+            message.cancelled = (flags & CANCELLED) != 0;
             message.redelivered = (flags & REDELIVERED) != 0;
             message.fenced = (flags & FENCED) != 0;
             message.state = StoredState.of(flags & 7);
@@ -323,6 +333,11 @@ final class TrackedMessagesCodec {
             if ((flags & TENANT) != 0) {
                 message.tenant = in.getVarint(1, TenantNames.MAX_NUMBER, "tenant");
             }
+            if ((flags & PROGRESS) != 0) {
+                message.progressBody = secondary.readBody(in);
+                message.progressBytes =
+                        (int) in.getVarint(0, CommandCodec.MAX_BATCH_BYTES, "bytes of a progress value");
+            }
             messages.add(message);
             previousId = id;
         }
@@ -336,7 +351,9 @@ final class TrackedMessagesCodec {
     }
 
     private static int lastFlag(int level) {
-        if (level >= CommandCodec.LEVEL_8) {
+        if (level >= CommandCodec.LEVEL_10) {
+            return CANCELLED;
+        } else if (level >= CommandCodec.LEVEL_8) {
             return level >= CommandCodec.LEVEL_9 ? SIZES : IN_RUN;
         }
         return level >= CommandCodec.LEVEL_7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;

@@ -9,6 +9,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MetadataLimits;
@@ -183,6 +184,8 @@ public final class CommandChecks {
                 || command instanceof DeliveryCommand.Lease
                 || command instanceof DeliveryCommand.SettleCommand) {
             return Operation.RECEIVE;
+        } else if (command instanceof CancelMessage) {
+            return Operation.CANCEL;
         } else if (command instanceof Command.Configure) {
             return Operation.CONFIGURE;
         } else if (command instanceof Subscribe subscribe) {

@@ -7,15 +7,18 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.TopicRefusals;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +66,40 @@ public record ProtocolResponse(
 
     /** Returns this response in terms that a client of this level knows: see {@link ClientRequest#LEVEL_HEADER}. */
     public ProtocolResponse forClient(int clientLevel) {
+        return (Feature.LONG_JOBS.isIn(clientLevel) ? this : withoutLongJobs()).withRefusalsFor(clientLevel);
+    }
+
+    /** Also drops the progress of leased messages from the bodies, because an older client would keep it forever. */
+    private ProtocolResponse withoutLongJobs() {
+        Set<Result.Checkpoint> dropped = new HashSet<>();
+        List<@Nullable Result> known = new ArrayList<>(results.size());
+        results.forEach(result -> known.add(result == null ? null : withoutLongJobs(result, dropped)));
+        List<Body> kept = dropped.isEmpty()
+                ? bodies
+                : bodies.stream()
+                        .filter(body -> !dropped.contains(new Result.Checkpoint(body.queue(), body.body())))
+                        .toList();
+        return new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, queues, known, failures, kept, messages);
+    }
+
+    private static Result withoutLongJobs(Result result, Set<Result.Checkpoint> dropped) {
+        if (result instanceof Result.Runs runs) {
+            return new Result.Runs(runs.parts().stream()
+                    .map(part -> withoutLongJobs(part, dropped))
+                    .toList());
+        } else if (result instanceof Result.Leased leased && leased.progress() != null) {
+            dropped.add(leased.progress());
+            return leased.withProgress(null);
+        } else if (result instanceof Result.LookedUp found) {
+            return new Result.LookedUp(found.outcomes().stream()
+                    .map(StoredOutcome::withoutAttempts)
+                    .toList());
+        }
+        return result instanceof Result.Settled settled ? new Result.Settled(settled.stale()) : result;
+    }
+
+    private ProtocolResponse withRefusalsFor(int clientLevel) {
         if (Feature.ERROR_CAUSES.isIn(clientLevel)
                 || (failures.isEmpty() && results.stream().noneMatch(Result.Refused.class::isInstance))) {
             return this;

@@ -2,6 +2,7 @@ package io.raftqueue.internal.settings;
 
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.PurgeTenant;
@@ -144,6 +145,7 @@ public final class Effects {
     public static boolean manages(Command command) {
         return command instanceof Command.Purge
                 || command instanceof PurgeTenant
+                || command instanceof CancelMessage
                 || command instanceof DeliveryCommand.PurgeDead
                 || command instanceof DeliveryCommand.Delete
                 || command instanceof DeliveryCommand.MakeReady

@@ -13,6 +13,7 @@ import io.raftqueue.Sends;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -303,5 +304,15 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     @Override
     public <T> boolean returnEdited(RaftQueue<T> queue, String holder, long id, T payload) {
         return owner(queue, "move messages out of a dead-letter queue").returnEdited(queue, holder, id, payload);
+    }
+
+    @Override
+    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
+        return inner != null && owns(queue) ? inner.progress(queue, ids) : Map.of();
+    }
+
+    @Override
+    public JobReceipts jobs(RaftQueue<?> queue) {
+        return owner(queue, "store progress or postpone a message").jobs(queue);
     }
 }

@@ -6,6 +6,9 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +24,13 @@ public final class Causes {
 
     /** Whether the failure or one of its causes has the type. */
     public static boolean includes(Throwable failure, Class<? extends Throwable> type) {
-        return type.isInstance(failure) || (failure.getCause() != null && includes(failure.getCause(), type));
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>()); // the causes may form a cycle
+        for (Throwable each = failure; each != null && seen.add(each); each = each.getCause()) {
+            if (type.isInstance(each)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The message of the innermost cause, on one line. */

@@ -27,7 +27,7 @@ function endOfValue(json, from) {
   return json.length;
 }
 
-/** Parses the messages of a compact response. Each `payload` or `result` stays JSON text; the other fields are parsed. */
+/** Parses the messages of a compact response. Each `payload`, `result` or `progress` stays JSON text; the other fields are parsed. */
 export function messages(response) {
   const found = [];
   let at = response.indexOf('[') + 1;
@@ -38,7 +38,7 @@ export function messages(response) {
       const field = response.slice(at + 2, colon - 1);
       const end = endOfValue(response, colon + 1);
       const value = response.slice(colon + 1, end);
-      message[field] = field === 'payload' || field === 'result' ? value : JSON.parse(value);
+      message[field] = ['payload', 'result', 'progress'].includes(field) ? value : JSON.parse(value);
       at = end;
     }
     found.push(message);

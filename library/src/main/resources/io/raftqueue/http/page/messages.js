@@ -2,6 +2,7 @@ import {h, setText} from './dom.js';
 import {dialog, toast} from './dialogs.js';
 import {bytes, duration, formatTime, pluralize} from './format.js';
 import {prettyPrint} from './json.js';
+import {progressText, progressView} from './progress.js';
 import {startRedrive} from './redrives.js';
 import {queuePath, request} from './server.js';
 
@@ -99,6 +100,7 @@ const isTruncated = body => body.text.length > MAX_TEXT_LENGTH || (body.kind ===
 /** A list of expandable messages. `selectable` is for dead letters of one place, and `holder` is the dead-letter queue. */
 export function messageList(queue, roles, onChange, {holder = null, selectable = false, showState = false, expanded = false}) {
   const mayChange = message => roles.includes('admin') && (!message.movedTo || holder.admin);
+  const mayCancel = roles.includes('send') && roles.includes('receive');
   const movedQuery = message => message.movedTo ? '&moved=true' : '';
   const rows = h('div', {class: 'messages'});
   const selected = new Set();
@@ -154,6 +156,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
+      progressText(message) != null && progressView(message.movedTo ?? queue, message),
       message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
       message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
       note && h('span', {class: lastError(message) && message.state !== 'leased' ? 'error' : 'remark'}, note)));
@@ -173,7 +176,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       ['Priority', message.priority],
       ['Name', message.name],
       ['Origin', origin(message)],
-      ['Deliveries', message.deliveryCount],
+      ['Progress', progressText(message)], ['Deliveries', message.deliveryCount],
       ['Waits for message', message.blockedBy],
       ['Reason', message.reason],
       ['Died', message.diedAt && new Date(message.diedAt).toLocaleString()],
@@ -197,6 +200,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
         admin && state === 'dead' && body.kind !== 'bytes' && h('button', {type: 'button', onclick: () => edit(message)}, 'Edit and requeue…'),
         admin && state === 'delayed' && h('button', {type: 'button', onclick: () => release(message).catch(error => toast(error.message, true))}, 'Make ready'),
         admin && state === 'leased' && h('button', {type: 'button', onclick: () => endLease(message)}, 'End lease…'),
+        mayCancel && state !== 'dead' && (state === 'leased' || !admin) && h('button', {type: 'button', onclick: () => cancel(message)}, 'Cancel job…'),
         admin && state !== 'leased' && h('button', {type: 'button', onclick: () => remove(message)}, 'Delete…')));
   }
 
@@ -204,6 +208,20 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
     await request('POST', `${queuePath(queue)}/messages/${message.id}/release`);
     toast(`Message ${message.id} is ready.`);
     onChange();
+  }
+
+  function cancel(message) {
+    dialog({
+      title: `Cancel message ${message.id} of ${queue}?`,
+      content: [h('p', {}, 'It is never delivered again. A running handler is told with its next progress report or lease extension, and may still finish.')],
+      action: 'Cancel job',
+      danger: true,
+      onSubmit: async () => {
+        const {result} = JSON.parse(await request('POST', `${queuePath(queue)}/messages/${message.id}/cancel`));
+        toast(`Message ${message.id} ${{removed: 'was cancelled', marked: 'was cancelled, and stays leased until its handler stops'}[result] ?? 'had already ended'}.`);
+        onChange();
+      },
+    });
   }
 
   function endLease(message) {

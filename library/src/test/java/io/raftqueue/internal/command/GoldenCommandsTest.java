@@ -242,6 +242,14 @@ public class GoldenCommandsTest {
         assertThat(send.level()).isEqualTo(9);
     }
 
+    @Test
+    void level10CommandsKeepTheirBytes() {
+        Map<String, CommandBatch> batches = new TreeMap<>();
+        batches.put("cancel-message", batch(10, new CancelMessage("q", 300)));
+        batches.put("store-progress", batch(10, new StoreProgress("q", 5, new Delivery(300, 77), hi())));
+        assertPinned("/golden/commands-v10.txt", batches);
+    }
+
     private static Map<String, Command> level7Sends() {
         var named = new MessageBody(new byte[0], "text/plain", Map.of(":name", "n", ":priority", "5"), 0, null);
         var replacing = new OutgoingMessage(named, 1_000, -1, new Scheduling(5, Scheduling.OnName.REPLACE, true));
@@ -318,7 +326,8 @@ public class GoldenCommandsTest {
                                 "/golden/commands-v6.txt",
                                 "/golden/commands-v7.txt",
                                 "/golden/commands-v8.txt",
-                                "/golden/commands-v9.txt")
+                                "/golden/commands-v9.txt",
+                                "/golden/commands-v10.txt")
                         .stream()
                         .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
                         .map(Object::getClass))
@@ -412,7 +421,7 @@ public class GoldenCommandsTest {
                 List.of(new Result.Runs(List.of(
                         new Result.Leased(5, 300, 1, 5, 300, 2, 77, 0, MAY_2022),
                         new Result.Leased(5, 7, 1, 5, 7, 2, 77, 0)))));
-        lists.put("leased-with-order", List.of(new Result.Leased(5, 300, 1, 5, 300, 3, 77, 0, 0, 2, 302)));
+        lists.put("leased-with-order", List.of(new Result.Leased(5, 300, 1, 5, 300, 3, 77, 0, 0, 2, 302, null)));
         lists.put(
                 "outcomes",
                 List.of(new Result.SentWithStatus(List.of(
@@ -443,6 +452,15 @@ public class GoldenCommandsTest {
                 List.of(new Result.LookedUp(Stream.of(OutcomeKind.values())
                         .map(kind -> new StoredOutcome(1, kind))
                         .toList())));
+        var attempts = new StoredOutcome.Attempts(StoredState.DELAYED, 3, 9);
+        lists.put(
+                "long-jobs",
+                List.of(
+                        new Result.Leased(5, 7, 1, 5, 7, 2, 77, 0).withProgress(new Result.Checkpoint(6, 9)),
+                        new Result.Settled(List.of(0), List.of(2)),
+                        new Result.LookedUp(
+                                List.of(new StoredOutcome(7, OutcomeKind.DELAYED, 6, 8, null, 0, attempts))),
+                        new Result.Refused(Result.Refusal.IS_DEAD_LETTER)));
         lists.put("cancelled", List.of(new Result.Cancelled(300, 7)));
         lists.put("refused-message", List.of(new Result.Refused(Result.Refusal.KEY_REUSED, 300)));
 

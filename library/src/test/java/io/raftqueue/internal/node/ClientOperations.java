@@ -8,6 +8,7 @@ import static io.raftqueue.internal.node.ClientScene.LONG;
 import static io.raftqueue.internal.node.ClientScene.NEXT;
 import static io.raftqueue.internal.node.ClientScene.READY;
 
+import io.raftqueue.CancelResult;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageOutcome;
@@ -199,6 +200,7 @@ final class ClientOperations {
                                 .message()
                                 .id(),
                         DELAYED),
+                read("progress", s -> s.queue.progress(LEASED, String.class), null),
                 read("consumers", s -> s.queue.consumers().size(), 1),
                 read("settings", s -> s.queue.settings().get("keepOutcomes"), "1h"),
                 read(
@@ -266,6 +268,7 @@ final class ClientOperations {
         return Stream.of(
                 new Operation("poll", s -> s.queue.poll(), "ready", "-ready"),
                 new Operation("pollAsync", s -> s.queue.pollAsync().get(), "ready", "-ready"),
+                new Operation("cancel by id", s -> s.queue.cancel(READY), CancelResult.REMOVED, "-ready"),
                 new Operation("delete", s -> s.queue.delete(READY), true, "-ready"),
                 new Operation("release", s -> s.queue.release(DELAYED), true, "delayed=READY"),
                 new Operation("purge", s -> s.queue.purge(), 2L, "-delayed -ready"),
@@ -372,6 +375,16 @@ final class ClientOperations {
                         ClientOperations::delivery,
                         (s, held) -> held.close(),
                         false,
+                        "ready=DELAYED"),
+                new FollowUp<>(
+                        "progress and postpone",
+                        ClientOperations::delivery,
+                        (s, held) -> {
+                            held.progress(1);
+                            held.progress("two", PayloadCodec.string());
+                            held.release(LONG);
+                        },
+                        true,
                         "ready=DELAYED"),
                 new FollowUp<>("ackAll", ClientOperations::deliveries, (s, held) -> held.ackAll(), false, "-ready"),
                 new FollowUp<>(

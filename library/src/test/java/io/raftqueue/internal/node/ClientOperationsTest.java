@@ -50,8 +50,8 @@ class ClientOperationsTest {
     private static final String TABLE = "io.raftqueue.internal.node.ClientOperations#";
 
     /** The methods of a delivery that only read what its lease returned. */
-    private static final Set<String> ACCESSORS =
-            Set.of("id", "payload", "message", "deliveryCount", "receipt", "leaseRemaining");
+    private static final Set<String> ACCESSORS = Set.of(
+            "id", "payload", "message", "deliveryCount", "receipt", "leaseRemaining", "checkpoint", "isCancelled");
 
     private static ReplaceableCluster shared;
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -24,6 +25,7 @@ import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -424,6 +426,18 @@ class GoldenSnapshotTest {
         apply(state, 10, 5, new SendingCommand.SendEach("q", List.of(keyed("a"), keyed("b")), null));
 
         assertThat(state.snapshot()).endsWith(new GoldenBytes("/golden/outcomes-v10.txt").bytes("keys"));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+    }
+
+    @Test
+    void level10HasProgress() {
+        QueueState state = new QueueState();
+        var body = new MessageBody(new byte[5], "text/plain", Map.of(), 3, null);
+        var progress = new StoreProgress("q", 1, new DeliveryCommand.Delivery(1, 3), body);
+        apply(state, 10, 3, new Command.Send("q", body), new DeliveryCommand.Lease("q", 1, 0, 0, 7));
+        apply(state, 10, 4, progress, progress, new CancelMessage("q", 1));
+
+        assertThat(state.snapshot()).containsSequence(new GoldenBytes("/golden/progress-v10.txt").bytes("message"));
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 

@@ -208,17 +208,15 @@ final class OutcomeModel {
 
     private void compare(
             String name, ReferenceModel model, QueueState state, Map<List<Long>, MessageBody> log, boolean mayForget) {
+        for (Message message : queue.messages.values()) {
+            LongJobModel.compare(queue, message, state.outcome(new OutcomeLookup(name, message.id)), log);
+        }
         QueueData data = state.queues().find(name);
         if (data.outcomes == null) {
             assertThat(keepMillis()).isZero();
             return;
         }
-        for (Message message : queue.messages.values()) {
-            long error = message.state.isDead() && keepMillis() > 0 ? message.errorBody : 0;
-            OutcomeKind kind = keepMillis() == 0 ? OutcomeKind.NOT_KEPT : OutcomeKind.of(message.state);
-            assertThat(state.outcome(new OutcomeLookup(name, message.id)))
-                    .isEqualTo(describe(message.id, kind, error, null, 0));
-        }
+
         long known = 0;
         long early = 0;
         for (var each : endings.entrySet()) {

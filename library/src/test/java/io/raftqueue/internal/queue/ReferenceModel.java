@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -30,6 +31,7 @@ import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Unsubscribe;
@@ -83,7 +85,10 @@ final class ReferenceModel {
         SERVED_TENANT_KEEPS_ITS_TURN,
         TENANT_MAX_LEASED_IGNORED,
         FULL_SUBSCRIBER_ALWAYS_SKIPPED,
-        DUPLICATE_PUBLISHED_AGAIN
+        DUPLICATE_PUBLISHED_AGAIN,
+        STALE_LEASE_WRITES_PROGRESS,
+        CANCELLED_LEASE_RETURNS,
+        DEAD_LETTER_KEEPS_PROGRESS
     }
 
     static final class Message {
@@ -108,6 +113,7 @@ final class ReferenceModel {
 
         int expirations;
         boolean purged;
+        boolean cancelled;
 
         /** Whether the real state tracks this message individually, for example because it was leased or returned. */
         boolean tracked;
@@ -120,6 +126,8 @@ final class ReferenceModel {
 
         MessageBody error;
         long errorBody;
+        MessageBody progress;
+        long progressBody;
 
         int priority;
         String name;
@@ -136,6 +144,10 @@ final class ReferenceModel {
             this.body = body;
         }
 
+        int fetchBytes() {
+            return content.size() + (progress == null ? 0 : progress.size());
+        }
+
         String tenant() {
             return Objects.requireNonNullElse(content.tenant(), TenantModel.NONE);
         }
@@ -146,6 +158,8 @@ final class ReferenceModel {
                     && bodyQueue == head.bodyQueue
                     && body == head.body + count
                     && deliveries == head.deliveries
+                    && progress == null
+                    && head.progress == null
                     && expirations == head.expirations
                     && priority == head.priority
                     && firstDeliveredAt == head.firstDeliveredAt
@@ -413,6 +427,10 @@ final class ReferenceModel {
     }
 
     private void deadLetter(ModelQueue queue, Message message, StoredState reason) {
+        if (bug != InjectedBug.DEAD_LETTER_KEEPS_PROGRESS) {
+            message.progress = null;
+            message.progressBody = 0;
+        }
         message.diedAt = time;
         message.state = reason;
         message.until = 0;
@@ -477,6 +495,8 @@ final class ReferenceModel {
             boolean follows = message != null
                     && (run.isEmpty()
                             || (message.bodyQueue == run.get(0).bodyQueue
+                                    && message.progress == null
+                                    && run.get(0).progress == null
                                     && message.body == run.get(0).body + run.size()));
             if (follows) {
                 run.add(message);
@@ -499,7 +519,8 @@ final class ReferenceModel {
                 leased.leaseMillis(),
                 leased.firstDeliveredAtMillis() > 0 ? head.firstDeliveredAt : 0,
                 leased.expirations(),
-                leased.runEnd());
+                leased.runEnd(),
+                LongJobModel.checkpoint(queue, head));
     }
 
     Result apply(Command command) {
@@ -541,6 +562,8 @@ final class ReferenceModel {
             return refused != null ? refused : new Result.SentWithStatus(store(many.sends(), KeyUse.COMPARED, null));
         } else if (command instanceof SendingCommand.Cancel cancel) {
             return cancel(queue == null ? new ModelQueue(0, 1) : queue, cancel.name());
+        } else if (command instanceof CancelMessage cancel) {
+            return LongJobModel.cancel(queue, cancel.id(), bug);
         } else if (command instanceof MoveDeadLetters move) {
             return move(queue, move);
         } else if (command instanceof Redrive redrive) {
@@ -822,7 +845,7 @@ final class ReferenceModel {
     }
 
     private static void countExpiry(ModelQueue queue, Message message) {
-        queue.failed++;
+        queue.failed += message.cancelled ? 0 : 1;
         message.expirations = Math.min(message.expirations + 1, Math.min(message.deliveries, 7));
     }
 
@@ -893,11 +916,14 @@ final class ReferenceModel {
             }
             return result;
         } else if (command instanceof DeliveryCommand.Extend extend) {
-            return settle(
+            Result.Settled extended = settle(
                     queue,
                     extend.queueUid(),
                     extend.deliveries(),
                     delivery -> extend(queue, extend, held(queue, delivery)));
+            return new Result.Settled(extended.stale(), LongJobModel.cancelled(queue, extend));
+        } else if (command instanceof StoreProgress progress) {
+            return LongJobModel.store(queue, progress, () -> nextSecondaryBody(queue), bug);
         } else if (command instanceof DeliveryCommand.Requeue requeue) {
             List<Message> dead = queue.in(StoredState::isDead).stream()
                     .filter(message -> requeue.id() == 0 || message.id == requeue.id())
@@ -1541,7 +1567,7 @@ final class ReferenceModel {
         List<Message> ready = ready(queue);
         long turnLength = ready.isEmpty() ? 0 : queue.tenants.turnLength(ready);
         for (Message next : ready) {
-            bytes += next.content.payload().length;
+            bytes += next.fetchBytes();
             boolean overLimit = !run.isEmpty() && maxBytes > 0 && bytes > maxBytes;
             if (queue.setting(Setting.PAUSED) == 1
                     || run.size() == Math.min(max, turnLength)
@@ -1599,12 +1625,11 @@ final class ReferenceModel {
             if (pipelining.isEnabled() && messagesLeft > 0) {
                 Message next = continuation(queue, delivered, pipelining.runLength());
                 boolean fits = next != null
-                        && next.content.size() <= bytesLeft
+                        && next.fetchBytes() <= bytesLeft
                         && Math.min(mixesFrom, next.deliveries) == deliveries;
                 run = fits ? List.of(next) : startOfRun(run, delivered, pipelining.sequential());
             }
-            bytesLeft -=
-                    run.stream().mapToLong(message -> message.content.size()).sum();
+            bytesLeft -= run.stream().mapToLong(Message::fetchBytes).sum();
             if (run.isEmpty()) {
                 break;
             }
@@ -1717,7 +1742,8 @@ final class ReferenceModel {
                             millis,
                             lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt,
                             lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED,
-                            0);
+                            0,
+                            LongJobModel.checkpoint(queue, first));
                 });
         Map<List<String>, List<Message>> runs = new HashMap<>();
         for (Message message : all) {
@@ -1740,7 +1766,8 @@ final class ReferenceModel {
         return parts.isEmpty() ? new Result.Leased(queue.uid, 0, 0, 0, 0, 0, 0, 0) : Result.Runs.of(parts);
     }
 
-    private static Result settle(ModelQueue queue, long uid, List<Delivery> deliveries, Predicate<Delivery> rule) {
+    private static Result.Settled settle(
+            ModelQueue queue, long uid, List<Delivery> deliveries, Predicate<Delivery> rule) {
         List<Integer> stale = new ArrayList<>();
         for (int i = 0; i < deliveries.size(); i++) {
             if (uid != queue.uid || !rule.test(deliveries.get(i))) {
@@ -1786,7 +1813,9 @@ final class ReferenceModel {
                             : gone.state == StoredState.READY || gone.state == StoredState.DELAYED);
         }
         message.receiptValid = false;
-        queue.failed += message.state == StoredState.LEASED && nack.nackType() != NackType.RELEASE ? 1 : 0;
+        queue.failed += message.state == StoredState.LEASED && nack.nackType() != NackType.RELEASE && !message.cancelled
+                ? 1
+                : 0;
         message.expirations = nack.nackType() == NackType.RELEASE ? message.expirations : 0;
         if (nack.error() != null && !message.purged) {
             message.error = nack.error();
@@ -1822,6 +1851,8 @@ final class ReferenceModel {
         if (message.bodyQueue == item.bodyQueue() && message.body == item.body()) {
             message.body = nextSecondaryBody(queue);
             message.bodyQueue = queue.secondaryUid;
+        } else if (message.progressBody == item.body() && queue.secondaryUid == item.bodyQueue()) {
+            message.progressBody = nextSecondaryBody(queue);
         } else if (message.errorBody == item.body() && queue.secondaryUid == item.bodyQueue()) {
             message.errorBody = nextSecondaryBody(queue);
         }

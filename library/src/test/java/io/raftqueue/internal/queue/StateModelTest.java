@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -32,6 +33,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
@@ -95,7 +97,8 @@ class StateModelTest {
         REDRIVES,
         TENANTS,
         TOPICS,
-        OUTCOMES;
+        OUTCOMES,
+        LONG_JOBS;
 
         /** Two of three seeds use all features. The others cover the paths that only simpler queues take. */
         static List<Feature> of(long seed) {
@@ -500,6 +503,7 @@ class StateModelTest {
                 for (ReferenceModel.Message message : queue.messages.values()) {
                     liveBodies.add(List.of(message.bodyQueue, message.body));
                     liveBodies.add(List.of(queue.secondaryUid, message.errorBody));
+                    liveBodies.add(List.of(queue.secondaryUid, message.progressBody));
                 }
                 queue.outcomes.bodies().forEach(each -> liveBodies.add(List.of(each.bodyQueue(), each.body())));
             }
@@ -703,6 +707,7 @@ class StateModelTest {
                 case TENANTS -> tenantCommand(queue);
                 case TOPICS -> topicCommand(queue);
                 case OUTCOMES -> outcomeCommand(queue);
+                case LONG_JOBS -> longJobCommand(queue);
             };
         }
 
@@ -799,6 +804,35 @@ class StateModelTest {
                             random.nextInt(4) == 0 ? sends : sends.subList(0, 1)));
                 }
                 default -> withResults(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
+            };
+        }
+
+        private Command longJobCommand(String queue) {
+            return switch (random.nextInt(14)) {
+                case 0, 1 -> sendBacklog(queue);
+                case 2, 3, 4 ->
+                    new DeliveryCommand.Lease(
+                            queue,
+                            4,
+                            random.nextInt(2) * 12L,
+                            1_000,
+                            7,
+                            null,
+                            true,
+                            0,
+                            true,
+                            random.nextBoolean() ? Pipelining.NONE : new Pipelining(3, true));
+                case 5, 6 -> nack(queue);
+                case 7 ->
+                    new CancelMessage(
+                            queue,
+                            random.nextBoolean()
+                                    ? anyId(queue)
+                                    : deliveries(queue).get(0).id());
+                case 8 -> new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), 500);
+                case 9 -> rewrite(queue);
+                default ->
+                    new StoreProgress(queue, uid(queue), deliveries(queue).get(0), plain());
             };
         }
 
@@ -1212,6 +1246,12 @@ class StateModelTest {
             ReferenceModel.Message message = queue == null ? null : queue.messages.get(anyId(name));
             if (message == null) {
                 return new DeliveryCommand.PassTime(name);
+            }
+            if (message.progress != null && random.nextBoolean()) {
+                return new Rewrite(
+                        name,
+                        queue.uid,
+                        List.of(new Rewritten(message.id, queue.secondaryUid, message.progressBody, message.progress)));
             }
             boolean ofError = message.error != null && random.nextBoolean();
             return new Rewrite(

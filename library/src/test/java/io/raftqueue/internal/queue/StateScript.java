@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -30,6 +31,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
@@ -180,6 +182,7 @@ final class StateScript implements Changes {
                         : new OutcomeLookup(queue, Long.parseLong(word)));
         return outcome.kind().name().toLowerCase(Locale.ROOT)
                 + (outcome.hasBody() ? " " + payload(outcome.bodyQueue(), outcome.body()) : "")
+                + (outcome.progressBody() == 0 ? "" : " at " + payload(outcome.bodyQueue(), outcome.progressBody()))
                 + (outcome.movedTo() == null ? "" : " now " + outcome.movedTo() + " " + outcome.movedId());
     }
 
@@ -342,6 +345,9 @@ final class StateScript implements Changes {
             case "change" -> change(words, Precondition.NONE);
             case "create" -> change(words, Precondition.ABSENT);
             case "update" -> change(words, Precondition.EXISTS);
+            case "cancelid" -> new CancelMessage(queue, Long.parseLong(words[2]));
+            case "progress" ->
+                new StoreProgress(queue, uid(queue), deliveries(words[2]).get(0), message(words[3]));
             case "move" -> preparedMove;
             case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words[2]));
             case "nack" -> nack(words, DeliveryCommand.NackType.RETRY);
@@ -610,7 +616,8 @@ final class StateScript implements Changes {
         } else if (result instanceof Result.Leased leased) {
             return leased.count() == 0 ? "nothing ready" : leased(leased);
         } else if (result instanceof Result.Settled settled) {
-            return settled.stale().isEmpty() ? "settled" : "stale " + settled.stale();
+            return (settled.stale().isEmpty() ? "settled" : "stale " + settled.stale())
+                    + (settled.cancelled().isEmpty() ? "" : ", cancelled " + settled.cancelled());
         } else if (result instanceof Result.Progress progress) {
             return (progress.finished() ? "finished" : "paused") + " before " + progress.nextId();
         } else if (result instanceof Result.Requeued requeued) {
@@ -691,6 +698,12 @@ final class StateScript implements Changes {
         }
         return "leased " + String.join(" ", texts) + " for " + leased.leaseMillis() / 1_000 + " s, delivery "
                 + leased.deliveryCount() + (leased.expirations() > 0 ? ", " + leased.expirations() + " expired" : "")
+                + (leased.progress() == null
+                        ? ""
+                        : ", from "
+                                + payload(
+                                        leased.progress().bodyQueue(),
+                                        leased.progress().body()))
                 + (leased.runEnd() > 0 ? ", run to " + leased.runEnd() : "")
                 + (leased.firstDeliveredAtMillis() == 0 ? "" : ", first at " + leased.firstDeliveredAtMillis() / 1_000);
     }

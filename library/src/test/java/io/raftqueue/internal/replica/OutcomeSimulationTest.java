@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs seeded whole-node schedules like {@link LeaseSimulationTest}, with {@link OutcomeWorkers}.
+ * Runs seeded whole-node schedules like {@link LeaseSimulationTest}, with {@link OutcomeWorkers} or {@link LongJobWorkers}.
  * {@code -Dsimulation.outcome.schedules=} sets the number of schedules and {@code -Dsimulation.seed=} the first seed.
  */
 @Tag("deterministic")
@@ -29,5 +29,20 @@ class OutcomeSimulationTest {
         System.out.println("with outcomes: " + campaign.summary());
         assertThat(campaign.failure).isNull();
         assertThat(seen).containsExactlyInAnyOrder(OutcomeWorkers.Event.values());
+    }
+
+    @Test
+    void progressIsFencedAndCancellingIsFinalUnderFaults() {
+        Set<LongJobWorkers.Event> seen = ConcurrentHashMap.newKeySet();
+        NodeCampaign campaign = NodeCampaign.run(
+                FIRST_SEED, SCHEDULES, outcome -> !outcome.violations().isEmpty(), seed -> {
+                    var schedule = new NodeSchedule(seed, 3);
+                    schedule.settlesOneIn = 4;
+                    schedule.nodes.workers = new LongJobWorkers(schedule.nodes, seen);
+                    return schedule;
+                });
+
+        assertThat(campaign.failure).isNull();
+        assertThat(seen).containsExactlyInAnyOrder(LongJobWorkers.Event.values());
     }
 }

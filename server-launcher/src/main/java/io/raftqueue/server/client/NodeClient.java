@@ -87,8 +87,8 @@ public final class NodeClient {
         return new NodeClient(pools, requestTimeout, token, tls);
     }
 
-    /** A response from a RaftQueue node, or from any other server at that address. */
-    public record Response(int status, String body, Optional<String> messageId) {
+    /** A response from a RaftQueue node, or from any other server at that address. An extension may report its message as cancelled. */
+    public record Response(int status, String body, Optional<String> messageId, boolean cancelled) {
         /** Reads the whole response and closes it. */
         public static Response of(ClientResponse response) throws IOException {
             try (response) {
@@ -99,7 +99,11 @@ public final class NodeClient {
                         && isTruncated(body)) {
                     throw new EOFException("its JSON is incomplete");
                 }
-                return new Response(response.status(), body, Optional.ofNullable(response.header("Message-Id")));
+                return new Response(
+                        response.status(),
+                        body,
+                        Optional.ofNullable(response.header("Message-Id")),
+                        response.header("Raftqueue-Cancelled") != null);
             }
         }
 

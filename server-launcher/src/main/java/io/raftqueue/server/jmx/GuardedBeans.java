@@ -306,6 +306,7 @@ final class GuardedBeans implements InvocationHandler {
         Operation operation = switch (method) {
             case "changeSetting", "resetSetting", "extendTimeToLive" -> Operation.CONFIGURE;
             case "send", "cancel" -> Operation.SEND;
+            case "cancelById" -> Operation.CANCEL;
             case "subscribe", "unsubscribe" -> Operation.SUBSCRIBE;
             case "convertToTopic" -> Operation.CONVERT;
             default -> Operation.MANAGE;

@@ -14,7 +14,8 @@ class ResponseCodeTest {
         return new NodeClient.Response(
                         status,
                         ("{'type':'urn:raftqueue:not-applied:any'," + fields + "}").replace('\'', '"'),
-                        Optional.empty())
+                        Optional.empty(),
+                        false)
                 .code();
     }
 

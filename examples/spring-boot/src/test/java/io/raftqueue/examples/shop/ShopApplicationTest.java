@@ -1,17 +1,21 @@
 package io.raftqueue.examples.shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Metric;
 import io.raftqueue.RaftNode;
+import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.spring.QueueTemplate;
+import io.raftqueue.testing.TestDelivery;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -34,6 +39,9 @@ import tools.jackson.databind.json.JsonMapper;
 class ShopApplicationTest {
     private static ConfigurableApplicationContext service;
 
+    @TempDir
+    static Path exports;
+
     @BeforeAll
     static void start() {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1)); // allows for a busy machine
@@ -41,6 +49,7 @@ class ShopApplicationTest {
                 ShopApplication.class,
                 "--server.address=localhost",
                 "--server.port=0",
+                "--shop.exports=" + exports,
                 "--raftqueue.temporary=true",
                 "--spring.datasource.url=jdbc:h2:mem:shop;MODE=PostgreSQL",
                 "--management.endpoint.health.show-components=always");
@@ -102,6 +111,31 @@ class ShopApplicationTest {
                                         "{\"state\":\"done\",\"id\":\"" + id
                                                 + "\",\"contentType\":\"application/json\",\"result\":{\"totalCents\":1480,\"validUntil\":\"DATE\"}}"));
         assertThat(request("/quotes/999", null).body()).isEqualTo("{\"state\":\"unknown\",\"id\":\"999\"}");
+    }
+
+    @Test
+    void anExportCompletesResumesAndIsCancelled() throws Exception {
+        service.getBean(JdbcTemplate.class)
+                .update("INSERT INTO orders (id, cents) SELECT 'E-' || X, X FROM SYSTEM_RANGE(1, 250)");
+        String id = request("/exports", "").body();
+        String csv = await().until(
+                        () -> request("/exports/" + id + "/orders.csv", null), response -> response.statusCode() == 200)
+                .body();
+        assertThat(csv.lines()).contains("\"E-1\",1", "\"E-99\",99").doesNotHaveDuplicates();
+        assertThat(request("/exports/" + id + "/cancel", "").body()).contains("GONE");
+
+        Exports listener = service.getBean(Exports.class);
+        TestDelivery<String> first = TestDelivery.of("orders");
+        listener.export(first);
+        TestDelivery<String> resumed =
+                first.withCheckpoint(first.reportedProgress().get(1));
+        listener.export(resumed);
+        assertThat(resumed.reportedProgress()).hasSize(1);
+        assertThat(exports.resolve("1.csv")).hasContent(csv);
+
+        assertThatThrownBy(() -> listener.export(TestDelivery.of("orders").cancelAfter(1)))
+                .isInstanceOf(StaleDeliveryException.class);
+        assertThat(exports).isEmptyDirectory();
     }
 
     @Test

@@ -115,6 +115,16 @@ public final class MessageJson {
         }
     }
 
+    /** Returns a comma and the progress, as {@link #appendPayload} writes it; nothing for null. */
+    public static String progressField(@Nullable EncodedMessage progress, PayloadMode mode) {
+        if (progress == null) {
+            return "";
+        }
+        var out = new ResponseBuffer(bytes -> {}); // the value is so small that it fits into one chunk
+        appendPayload(out, "progress", progress, mode);
+        return new String(out.chunks().get(0), StandardCharsets.UTF_8);
+    }
+
     public static void base64(byte[] bytes, ResponseBuffer out) {
         out.write('"');
         for (int from = 0; from < bytes.length; from += BASE64_STEP) {

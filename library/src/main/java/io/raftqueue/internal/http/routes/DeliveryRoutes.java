@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -59,9 +60,9 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                 Math.max(SizeLimit.MAX_BATCH_BYTES, routes.bodyLimit()),
                 this::ack);
         addSettleRoute(routes, "nack", DeliveryRoutes::nack, "delay", "error");
-        addSettleRoute(routes, "release", call -> Settlement.release());
+
         addSettleRoute(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
-        addSettleRoute(routes, "extend", DeliveryRoutes::extend, "lease");
+        new LongJobRoutes(node, queues).addTo(routes);
         routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(Operation.RECEIVE), this::ackAll);
         routes.numbered(
                 "POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(Operation.MANAGE), this::requeue);
@@ -115,7 +116,8 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                     all,
                     mode,
                     index -> ",\"receipt\":\"" + leased.get(index).receipt() + "\",\"deliveryCount\":"
-                            + leased.get(index).deliveryCount(),
+                            + leased.get(index).deliveryCount()
+                            + MessageJson.progressField(leased.get(index).checkpoint(PayloadCodec.raw()), mode),
                     call.responseMemory()::take);
             call.responseMemory().shrinkTo(response.length());
             return response;
@@ -170,17 +172,19 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                 });
     }
 
-    private static CompletableFuture<Response> settle(
-            Call call, RaftQueue<EncodedMessage> queue, Settlement settlement) {
+    static CompletableFuture<Response> settle(Call call, RaftQueue<EncodedMessage> queue, Settlement settlement) {
         String receipt = call.uri().path().get(3);
         return queue.settleAsync(List.of(receipt), settlement).thenApply(stale -> {
             if (!stale.isEmpty()) {
-                throw Problem.STALE.reject(
-                        "nothing was done: the message was delivered again, became a dead letter or was "
-                                + "removed in the meantime, or it belongs to another queue");
+                throw stale();
             }
             return Response.empty(204);
         });
+    }
+
+    static Problem.Rejection stale() {
+        return Problem.STALE.reject("nothing was done: the message was delivered again, became a dead letter or was "
+                + "removed in the meantime, or it belongs to another queue");
     }
 
     private static Settlement nack(Call call) {
@@ -188,11 +192,6 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                 call.uri().duration("delay", Duration.ZERO, TimeLimits.MAX_DELAY, TimeLimits.MAX_DELAY.plusDays(1));
         String error = call.uri().parameter("error");
         return delay.compareTo(TimeLimits.MAX_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
-    }
-
-    private static Settlement extend(Call call) {
-        Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
-        return lease.isZero() ? new Settlement(Settlement.Kind.EXTEND, null, null) : Settlement.extend(lease);
     }
 
     private CompletableFuture<Response> ackAll(Call call) {
@@ -305,15 +304,18 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
 
     /** Returns the response for browsed messages. */
     static Response browseResponse(
-            List<MessageStatus<EncodedMessage>> messages, PayloadMode mode, ResponseMemory memory) {
+            List<MessageStatus<EncodedMessage>> messages,
+            Map<Long, EncodedMessage> progress,
+            PayloadMode mode,
+            ResponseMemory memory) {
         return MessageJson.list(
                 messages.stream().map(item -> item.message().payload()).toList(),
                 mode,
-                index -> status(messages.get(index)),
+                index -> status(messages.get(index), progress, mode),
                 memory::take);
     }
 
-    static String status(MessageStatus<?> message) {
+    static String status(MessageStatus<?> message, Map<Long, EncodedMessage> progress, PayloadMode mode) {
         return ",\"state\":\"" + name(message.state()) + "\""
                 + (message.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + message.deliveryCount())
                 + field("member", message.heldBy())
@@ -325,7 +327,8 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                 + field("blockedBy", message.blockedBy() == 0 ? null : Long.toString(message.blockedBy()))
                 + field(
                         "diedAt",
-                        message.diedAt() == null ? null : message.diedAt().toString());
+                        message.diedAt() == null ? null : message.diedAt().toString())
+                + MessageJson.progressField(progress.get(message.message().id()), mode);
     }
 
     static String field(String name, @Nullable String value) {

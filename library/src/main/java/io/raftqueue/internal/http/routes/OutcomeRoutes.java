@@ -84,6 +84,9 @@ record OutcomeRoutes(InternalNode node, QueueRoutes queues) {
                 + DeliveryRoutes.field("error", outcome.error())
                 + DeliveryRoutes.field("movedTo", outcome.movedTo())
                 + DeliveryRoutes.field("movedId", outcome.movedId() == 0 ? null : Long.toString(outcome.movedId())));
+        out.write((outcome.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + outcome.deliveryCount())
+                + DeliveryRoutes.field("lastError", outcome.lastError())
+                + MessageJson.progressField(outcome.progress(PayloadCodec.raw()), mode));
         EncodedMessage result = outcome.result(PayloadCodec.raw());
         if (result != null) {
             out.write(DeliveryRoutes.field("contentType", result.contentType()));

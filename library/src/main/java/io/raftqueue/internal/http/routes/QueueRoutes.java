@@ -183,7 +183,9 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
             if (messages.isEmpty() && node.queueStats(queue.name()) == null) {
                 throw noSuchQueue(queue.name());
             }
-            Response response = DeliveryRoutes.browseResponse(messages, mode, call.responseMemory());
+            List<Long> ids = messages.stream().map(each -> each.message().id()).toList();
+            Response response =
+                    DeliveryRoutes.browseResponse(messages, node.progress(timed, ids), mode, call.responseMemory());
             call.responseMemory().shrinkTo(response.length());
             List<MessageStatus<EncodedMessage>> next = messages.isEmpty()
                     ? List.of()

@@ -15,7 +15,7 @@ record RestRoutes(Routes routes, InternalNode node) {
     /** The routes that find, remove, release or requeue stored messages. */
     private static final Pattern MANAGING =
             Pattern.compile("GET /queues/\\{}/messages(:find|/\\{})" + "|DELETE /queues/\\{}/(messages|tenants).*"
-                    + "|POST /queues/\\{}/(dead.*|redrives|messages:requeue|messages/\\{}/release)");
+                    + "|POST /queues/\\{}/(dead.*|redrives|messages:requeue|messages/\\{}/(release|cancel))");
 
     /** Returns the default body limit. */
     int bodyLimit() {

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -96,14 +97,18 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
                                 + ": it was consumed, was deleted, expired, or was never sent" + hint.get());
             }
             var out = new ResponseBuffer(call.responseMemory()::take);
-            write(out, found, mode);
+            write(out, queue, found, mode);
             return finish(out, "\n");
         });
     }
 
-    private static void write(ResponseBuffer out, MessageStatus<EncodedMessage> message, PayloadMode mode) {
+    private void write(
+            ResponseBuffer out, RaftQueue<?> queue, MessageStatus<EncodedMessage> message, PayloadMode mode) {
+        Map<Long, EncodedMessage> progress = message.state() == MessageState.DEAD
+                ? Map.of()
+                : node.progress(queue, List.of(message.message().id()));
         out.write('{');
-        MessageJson.append(out, message.message().payload(), mode, DeliveryRoutes.status(message));
+        MessageJson.append(out, message.message().payload(), mode, DeliveryRoutes.status(message, progress, mode));
     }
 
     private static Response finish(ResponseBuffer out, String end) {
@@ -130,7 +135,8 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
                 PayloadMode.PARAMETER);
         PayloadMode mode = PayloadMode.of(call.uri());
         MessageFilter filter = MessageFilter.of(call.uri());
-        var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
+        var matches =
+                new Matches(call, queues.queue(call, timeout), call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
         MessageScan scan = scan(call, ALL, MovedParameter.requested(call, node, Operation.BROWSE), timeout);
         return scan.run(call, pacer, message -> !filter.matches(message) || matches.add(message))
                 .thenApply(unused -> finish(
@@ -138,14 +144,16 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
     }
 
     /** Writes matches as they are found, so that only the response holds their payloads. */
-    private static final class Matches {
+    private final class Matches {
+        private final RaftQueue<?> queue;
         final ResponseBuffer out;
         private final int limit;
         private final PayloadMode mode;
         private int count;
         private long bytes;
 
-        Matches(Call call, int limit, PayloadMode mode) {
+        Matches(Call call, RaftQueue<?> queue, int limit, PayloadMode mode) {
+            this.queue = queue;
             this.out = new ResponseBuffer(call.responseMemory()::take);
             this.limit = limit;
             this.mode = mode;
@@ -157,7 +165,7 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
             if (count++ > 0) {
                 out.write(',');
             }
-            write(out, message, mode);
+            write(out, queue, message, mode);
             bytes += MessageJson.bytes(message.message().payload());
             return count < limit && bytes < ResponseMemory.MAX_PAYLOAD_BYTES;
         }

@@ -195,7 +195,12 @@ public final class SendJson {
         try {
             Map<String, byte[]> members = MessageJson.members(body);
             members.values().removeIf(SendJson::isNull);
-            EncodedMessage result = removeResult(members);
+            EncodedMessage result = removeValue(members, "result");
+            for (String field : members.keySet()) {
+                if (!field.equals("sends")) {
+                    throw new IOException(Uri.abbreviate(field) + " is not a field of an ack");
+                }
+            }
             return new Ack(result, members.isEmpty() ? null : sends(members));
         } catch (IOException e) {
             throw Problem.MALFORMED.reject(
@@ -204,20 +209,34 @@ public final class SendJson {
         }
     }
 
-    private static @Nullable EncodedMessage removeResult(Map<String, byte[]> members) throws IOException {
-        if (members.containsKey("result") && Arrays.equals(members.get("resultBase64"), EMPTY_STRING)) {
-            members.remove(
-                    "resultBase64"); // some encoders write an unset field like this, and it would replace the result
-        }
-        boolean present = members.containsKey("result") || members.containsKey("resultBase64");
-        EncodedMessage result = present ? message(members, "result") : null;
-        members.remove("contentType");
-        for (String field : members.keySet()) {
-            if (!field.equals("sends")) {
-                throw new IOException(Uri.abbreviate(field) + " is not a field of an ack");
+    /** Parses {@code {"progress":…}}, whose value is written like the result of an ack. */
+    static EncodedMessage progress(byte[] body) {
+        try {
+            Map<String, byte[]> members = MessageJson.members(body);
+            members.values().removeIf(SendJson::isNull);
+            EncodedMessage progress = removeValue(members, "progress");
+            if (!members.isEmpty()) {
+                throw new IOException(Uri.abbreviate(members.keySet().iterator().next()) + " is not one of its fields");
+            } else if (progress == null) {
+                throw new IOException("the value is missing or null");
             }
+            return progress;
+        } catch (IOException e) {
+            throw Problem.MALFORMED.reject(
+                    "the progress was not stored: the body must be like {\"progress\":{\"done\":3,\"total\":10}}: "
+                            + Json.errorMessage(e));
         }
-        return result;
+    }
+
+    private static @Nullable EncodedMessage removeValue(Map<String, byte[]> members, String field) throws IOException {
+        String base64 = field + "Base64";
+        if (members.containsKey(field) && Arrays.equals(members.get(base64), EMPTY_STRING)) {
+            members.remove(base64); // some encoders write an unset field like this, and it would replace the value
+        }
+        EncodedMessage value =
+                members.containsKey(field) || members.containsKey(base64) ? message(members, field) : null;
+        members.remove("contentType");
+        return value;
     }
 
     /**

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param body null if it could not be read
  * @param unreadable the read failure, if any
  * @param lease null if the message was taken
+ * @param progress what an earlier delivery has stored, or null
  */
 public record FetchedMessage(
         String queue,
@@ -26,7 +27,8 @@ public record FetchedMessage(
         long id,
         @Nullable MessageBody body,
         @Nullable Throwable unreadable,
-        @Nullable Lease lease) {
+        @Nullable Lease lease,
+        @Nullable MessageBody progress) {
 
     /**
      * The lease of a message.
@@ -52,7 +54,7 @@ public record FetchedMessage(
      *
      * @param locations their ids and body locations
      */
-    record Run(Result.Taken locations, @Nullable Lease lease) {
+    record Run(Result.Taken locations, @Nullable Lease lease, Result.@Nullable Checkpoint progress) {
         /**
          * Returns the runs of a result, or none if the command fetched nothing.
          *
@@ -71,7 +73,7 @@ public record FetchedMessage(
 
         private static @Nullable Run ofPart(Result result, long submittedAt) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
-                return new Run(taken, null);
+                return new Run(taken, null, null);
             }
             if (result instanceof Result.Leased leased && leased.count() > 0) {
                 long nanos = TimeUnit.MILLISECONDS.toNanos(leased.leaseMillis());
@@ -89,9 +91,18 @@ public record FetchedMessage(
                                 submittedAt + nanos,
                                 leased.firstDeliveredAtMillis(),
                                 leased.expirations(),
-                                leased.runEnd()));
+                                leased.runEnd()),
+                        leased.progress());
             }
             return null;
+        }
+
+        private void releaseBodies(QueueBackend backend) {
+            backend.releaseBodies(locations);
+            if (progress != null) {
+                backend.releaseBodies(new Result.Taken(
+                        locations.queueUid(), locations.firstId(), 1, progress.bodyQueue(), progress.body()));
+            }
         }
 
         static int count(List<Run> runs) {
@@ -118,8 +129,8 @@ public record FetchedMessage(
             boolean releasable = blocking && run.lease() != null;
             for (int i = 0; i < taken.count(); i++) {
                 if (releasable && tally.isFull() && !backend.prefetchesBodies()) {
-                    excess.add(
-                            new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, null, null, run.lease()));
+                    excess.add(new FetchedMessage(
+                            queue, taken.queueUid(), taken.firstId() + i, null, null, run.lease(), null));
                     continue;
                 }
                 FetchedMessage message = readOne(queue, run, i, backend, blocking);
@@ -133,7 +144,7 @@ public record FetchedMessage(
             }
         }
         backend.headerSizes().onFetched(queue, tally);
-        runs.forEach(run -> backend.releaseBodies(run.locations()));
+        runs.forEach(run -> run.releaseBodies(backend));
         return messages;
     }
 
@@ -141,18 +152,27 @@ public record FetchedMessage(
         Result.Taken taken = run.locations();
         long at = taken.firstBody() + position;
         MessageBody body = null;
+        MessageBody progress = null;
         Throwable unreadable = null;
         try {
-            body = blocking ? backend.body(taken.bodyQueue(), at) : backend.cachedBody(taken.bodyQueue(), at);
+            Result.Checkpoint checkpoint = run.progress();
+            progress = checkpoint == null ? null : readAt(checkpoint.bodyQueue(), checkpoint.body(), backend, blocking);
+            // Without its progress, a job would silently start over.
+            body = checkpoint != null && progress == null ? null : readAt(taken.bodyQueue(), at, backend, blocking);
         } catch (RuntimeException | Error e) { // such as OutOfMemoryError; later messages must not be stuck
             unreadable = e;
         }
-        return new FetchedMessage(queue, taken.queueUid(), taken.firstId() + position, body, unreadable, run.lease());
+        return new FetchedMessage(
+                queue, taken.queueUid(), taken.firstId() + position, body, unreadable, run.lease(), progress);
     }
 
-    /** Returns the approximate memory use of the payload and the headers, in bytes. */
+    private static @Nullable MessageBody readAt(long bodyQueue, long body, QueueBackend backend, boolean blocking) {
+        return blocking ? backend.body(bodyQueue, body) : backend.cachedBody(bodyQueue, body);
+    }
+
+    /** Returns the approximate memory use of the payload, the headers and the progress, in bytes. */
     public int size() {
-        return body == null ? 0 : body.size() + (int) HeaderSizes.of(body);
+        return body == null ? 0 : body.size() + (int) HeaderSizes.of(body) + (progress == null ? 0 : progress.size());
     }
 
     static long size(List<FetchedMessage> messages) {

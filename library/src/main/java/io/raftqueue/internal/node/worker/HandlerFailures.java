@@ -135,6 +135,8 @@ final class HandlerFailures {
             LeasedDelivery<?> delivery, QueueSettings settings, boolean dead, @Nullable Duration ownDelay) {
         if (delivery.isSettled()) {
             return "its handler had settled it";
+        } else if (delivery.isCancelled()) {
+            return "the message was cancelled, and is not delivered again";
         }
         Duration delay = ownDelay != null ? ownDelay : delay(settings, delivery.deliveryCount());
         return dead

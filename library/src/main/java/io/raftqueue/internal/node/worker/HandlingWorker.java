@@ -189,6 +189,7 @@ final class HandlingWorker<T> implements Worker {
                     Invocation.describe(abandon.invocation().messages),
                     TimeText.of(options.drain()));
             interrupt(abandon.task(), abandon.invocation());
+            abandon.invocation().messages.forEach(LeasedDelivery::flushProgress);
         } else if (effect instanceof Effect.Starved) {
             warnNoThread("no thread became available within " + TimeText.of(options.maxRun()));
         } else if (effect instanceof Effect.Drained) {
@@ -472,6 +473,9 @@ final class HandlingWorker<T> implements Worker {
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
+            if (invocation.messages.stream().anyMatch(each -> each.isStoppedBy(e))) {
+                return Settlement.release(); // removes a cancelled message, and costs the rest of a batch no delivery
+            }
             Duration delay = failures.backoff(invocation.messages, e);
             if (!isAbandoned(invocation)) { // otherwise close() has already logged it
                 failures.report(invocation.messages, e, delay);

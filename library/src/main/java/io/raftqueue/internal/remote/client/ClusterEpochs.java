@@ -5,6 +5,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoreProgress;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -70,6 +71,9 @@ final class ClusterEpochs {
                     extend.deliveries(),
                     extend.leaseMillis(),
                     extend.exact());
+        } else if (command instanceof StoreProgress progress) {
+            return new StoreProgress(
+                    progress.queue(), change.applyAsLong(progress.queueUid()), progress.delivery(), progress.value());
         } else if (command instanceof DeliveryCommand.SettleAnyDelivery any) {
             return new DeliveryCommand.SettleAnyDelivery(
                     any.queue(), change.applyAsLong(any.queueUid()), any.deliveries(), any.leaseMillis());

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.backend.OutcomeSource.Report;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.Result;
@@ -176,12 +177,17 @@ final class OutcomePolls {
                 calls.get(i).caller.completeExceptionally(rejection.exception());
             } else if (outcome != null && (waitMillis == 0 || !outcome.kind().isPending())) {
                 byte[] body = bodies.get(List.of(outcome.bodyQueue(), outcome.body()));
-                if (body != null || !outcome.hasBody()) { // otherwise the response had no room for it
-                    calls.get(i)
-                            .caller
-                            .complete(new Report(outcome, body == null ? null : MessageCodec.decode(body), epoch));
+                byte[] progress = bodies.get(List.of(outcome.bodyQueue(), outcome.progressBody()));
+                boolean hadRoom =
+                        (body != null || !outcome.hasBody()) && (progress != null || outcome.progressBody() == 0);
+                if (hadRoom) {
+                    calls.get(i).caller.complete(new Report(outcome, decode(body), decode(progress), epoch));
                 }
             }
         }
+    }
+
+    private static @Nullable MessageBody decode(byte @Nullable [] body) {
+        return body == null ? null : MessageCodec.decode(body);
     }
 }

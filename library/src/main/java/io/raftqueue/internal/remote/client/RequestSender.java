@@ -2,13 +2,12 @@ package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
-import io.raftqueue.ErrorCause;
-import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.UpgradeRequired;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.httpclient.Standby;
@@ -400,11 +399,7 @@ final class RequestSender {
     }
 
     static NoLeaderException needsUpgrade(Command command, String state) {
-        return new NoLeaderException(
-                ErrorCause.of(ErrorCode.UPGRADE_REQUIRED),
-                "not applied: not every member of the cluster is known to run a release that "
-                        + CommandCodec.capability(command) + "; upgrade them, or retry when they are up (" + state
-                        + ")");
+        return UpgradeRequired.of(CommandCodec.capability(command), state);
     }
 
     /**

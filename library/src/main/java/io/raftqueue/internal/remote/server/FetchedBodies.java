@@ -50,6 +50,10 @@ final class FetchedBodies {
                         return null;
                     }
                 }
+                Result.Checkpoint progress = leased.progress();
+                if (progress != null && read(progress.bodyQueue(), progress.body()) == null && !blocking) {
+                    return null;
+                }
             }
         }
         backend.headerSizes().onFetched(queue, tally);

@@ -85,21 +85,27 @@ record OutcomeRequests(
         Runnable timeOut = () -> ended.complete(List.of());
         Future<?> timeout = timer.schedule(timeOut, millis, TimeUnit.MILLISECONDS);
         var unused = endWait.thenRun(() -> ended.cancel(false));
-        return ended.whenComplete((outcomes, failure) -> timeout.cancel(false));
+        // The client goes on waiting for the pending ones, and needs none of their bodies.
+        return ended.whenComplete((outcomes, failure) -> timeout.cancel(false))
+                .thenApply(outcomes ->
+                        outcomes.stream().map(StoredOutcome::withoutAttempts).toList());
     }
 
     private ProtocolResponse withBodies(List<StoredOutcome> outcomes) {
         var reader = new FetchedBodies(backend, true);
         long bytes = 0;
         for (StoredOutcome outcome : outcomes) {
-            if (outcome.hasBody() && bytes <= MAX_BODY_BYTES) {
-                MessageBody body = reader.read(outcome.bodyQueue(), outcome.body());
-                if (body == null) {
-                    return responses.rejected(new ClientFailure(
-                            ClientFailure.Kind.UNAVAILABLE,
-                            "the outcome of message " + outcome.id() + " has changed, or this node cannot read it"));
+            for (long number : new long[] {outcome.body(), outcome.progressBody()}) {
+                if (number > 0 && bytes <= MAX_BODY_BYTES) {
+                    MessageBody body = reader.read(outcome.bodyQueue(), number);
+                    if (body == null) {
+                        return responses.rejected(new ClientFailure(
+                                ClientFailure.Kind.UNAVAILABLE,
+                                "the outcome of message " + outcome.id()
+                                        + " has changed, or this node cannot read it"));
+                    }
+                    bytes += body.size() + body.metadataLength();
                 }
-                bytes += body.size() + body.metadataLength();
             }
         }
         return responses.only(new Result.LookedUp(outcomes), reader.bodies);

@@ -2,10 +2,12 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.CancelResult;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.spi.CancelText;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -196,21 +199,57 @@ public final class MessageCommands {
         }
     }
 
-    /** Deletes a waiting message by its name. */
+    /** Cancels a message by its name or its id. */
     @Command(
             name = "cancel",
-            customSynopsis = "queue cancel QUEUE NAME [OPTIONS]",
-            description = "Delete the ready or delayed message with this name. A leased message is left alone.",
-            footer = {"", EXIT_CODES, "3 if no message with this name is waiting."})
+            customSynopsis = "queue cancel QUEUE NAME|--id=ID [OPTIONS]",
+            description =
+                    "Delete the ready or delayed message with this name. A leased message is left alone, unless it is cancelled by its id.",
+            footer = {"", EXIT_CODES, "3 if no message with this name is waiting, or the one with this id has ended."})
     public static final class Cancel extends SingleQueueCommand {
-        @Parameters(index = "1", paramLabel = "NAME", description = "The name given to \"queue send --name\".")
-        private String name = "";
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "NAME",
+                description = "The name given to \"queue send --name\".")
+        private @Nullable String name;
+
+        @Option(
+                names = "--id",
+                paramLabel = "ID",
+                description = "Cancel this message, even while it is being processed.")
+        private @Nullable Long id;
 
         @Mixin
         private final ServerOptions server = new ServerOptions();
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
+            if (name != null && id == null) {
+                return byName(name);
+            } else if (name != null || id == null || id < 1) {
+                throw CommandFailure.usage(
+                        "specify the message by either its name or --id, which \"queue peek " + queue + "\" lists");
+            }
+            return byId(id);
+        }
+
+        private int byId(long id) throws InterruptedException {
+            ClusterClient.Request request = server.connect()
+                    .skipUnresponsive()
+                    .post(ClusterClient.queue(queue) + "/messages/" + id + "/cancel");
+            JsonNode response = request.json();
+            CancelResult result =
+                    CancelResult.valueOf(response.path("result").asText().toUpperCase(Locale.ROOT));
+            if (result == CancelResult.GONE || result == CancelResult.DEAD) {
+                throw CommandFailure.notFound(CancelText.of(queue, id, result));
+            }
+            Output out = server.output();
+            out.printResult(out.isJson() ? response.toString() : CancelText.of(queue, id, result));
+            return 0;
+        }
+
+        private int byName(String name) throws InterruptedException {
             String path = ClusterClient.queue(queue) + "/messages:cancel?name=" + ClusterClient.encoded(name);
             JsonNode result = server.connect().skipUnresponsive().post(path).json();
             String leased = result.has("leasedId")

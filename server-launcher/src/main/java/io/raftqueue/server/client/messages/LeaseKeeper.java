@@ -29,12 +29,20 @@ public final class LeaseKeeper implements AutoCloseable {
     /** Extends after every third of the lease, so that one extension may fail. */
     public static LeaseKeeper start(
             QueueClient client, String queue, List<Leased> batch, Duration lease, Sleeper sleeper) {
+        return start(() -> client.settle(queue, batch, Settlement.extend(lease)), lease, sleeper);
+    }
+
+    interface Extension {
+        void run() throws InterruptedException;
+    }
+
+    static LeaseKeeper start(Extension extension, Duration lease, Sleeper sleeper) {
         var thread = new Thread(
                 () -> {
                     while (true) {
                         try {
                             sleeper.sleep(lease.toMillis() / 3);
-                            client.settle(queue, batch, Settlement.extend(lease));
+                            extension.run();
                         } catch (InterruptedException closed) {
                             return;
                         } catch (CommandFailure e) {

@@ -349,7 +349,8 @@ final class LibraryQueueClient implements QueueClient {
         WorkerOptions named = name == null ? options : options.name(name);
         InternalNode control = InternalNode.of(handle.node());
         RaftQueue<EncodedMessage> view = control.withWorkerLease(handle, lease);
-        Handler<EncodedMessage> handler = delivery -> settle(delivery, job.run(Leased.of(delivery)));
+        Handler<EncodedMessage> handler =
+                delivery -> settle(delivery, job.run(Leased.of(delivery), delivery::isCancelled));
         return untilIdle ? control.subscribeUntilIdle(view, named, handler) : view.subscribe(named, handler);
     }
 

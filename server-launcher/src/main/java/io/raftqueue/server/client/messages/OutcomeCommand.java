@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         customSynopsis = "queue outcome QUEUE ID|--key=KEY [--wait[=TIME]] [--result] [OPTIONS]",
         description =
-                "Show what has become of a message, with its result or error. The queue needs the setting keepOutcomes.",
+                "Show what has become of a message, with its progress, result or error. Only progress works without the setting keepOutcomes.",
         footer = {
             "",
             "Exit codes: 0 if the message is done; 1 on failure; 2 on a usage error;",

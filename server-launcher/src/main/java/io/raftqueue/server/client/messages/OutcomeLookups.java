@@ -2,6 +2,7 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -60,7 +61,19 @@ record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
             return text("id").isEmpty()
                     ? "no message was sent with this key, or the queue has forgotten it"
                     : "message " + text("id") + " is " + (exitCode() == PENDING ? "still " : "") + text("state") + moved
-                            + (text("error").isEmpty() ? "" : ": " + Output.escapeControls(text("error")));
+                            + (text("error").isEmpty() ? "" : ": " + Output.escapeControls(text("error"))) + attempts();
+        }
+
+        /** A message without progress keeps the line that scripts may compare. */
+        private String attempts() {
+            if (!fields.containsKey("progressBase64")) {
+                return "";
+            }
+            String progress = new String(Base64.getDecoder().decode(text("progressBase64")), StandardCharsets.UTF_8);
+            return Output.escapeControls(", with progress " + progress
+                    + (text("lastError").isEmpty()
+                            ? ""
+                            : "; its last error was " + ErrorPattern.summary(text("lastError"))));
         }
     }
 

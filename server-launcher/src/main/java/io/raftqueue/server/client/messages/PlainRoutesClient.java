@@ -29,6 +29,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -395,10 +396,23 @@ final class PlainRoutesClient implements QueueClient {
             }
             busy.add(Thread.currentThread());
             jobs.incrementAndGet();
-            try (var keeper = LeaseKeeper.start(PlainRoutesClient.this, queue, next, lease)) {
-                settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), job.run(next.get(0)));
+            var cancelled = new AtomicBoolean();
+            try (var keeper = LeaseKeeper.start(() -> extend(next.get(0), cancelled), lease, Thread::sleep)) {
+                settle(
+                        once.retryingFor(WORKER_RETRY_TIMEOUT),
+                        queue,
+                        next.get(0),
+                        job.run(next.get(0), cancelled::get));
             } finally {
                 jobs.decrementAndGet();
+            }
+        }
+
+        private void extend(Leased leased, AtomicBoolean cancelled) throws InterruptedException {
+            ClusterClient.Request request = settlement(once, queue, leased, action(Settlement.extend(lease)));
+            NodeClient.Response response = request.execute();
+            if (settled(request, response) && response.cancelled()) {
+                cancelled.set(true);
             }
         }
 

@@ -11,6 +11,7 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,8 @@ public interface QueueClient extends AutoCloseable {
 
     /** Processes a worker's message, and returns how to settle it. */
     interface Job {
-        Verdict run(Leased leased) throws InterruptedException;
+        /** Processes a message. The flag says whether an extension of its lease has found it cancelled. */
+        Verdict run(Leased leased, BooleanSupplier cancelled) throws InterruptedException;
     }
 
     /**

@@ -89,6 +89,15 @@ record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
         return text("id");
     }
 
+    /** Returns an empty string if it has none. */
+    String progress() {
+        JsonNode value = fields.path("progress");
+        if (value.path("done").isNumber() && value.path("total").isNumber()) {
+            return value.get("done") + " of " + value.get("total");
+        }
+        return value.isContainerNode() ? value.toString() : value.asText(text("progressBase64"));
+    }
+
     String contentType() {
         return text("contentType");
     }

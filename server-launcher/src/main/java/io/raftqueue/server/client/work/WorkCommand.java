@@ -31,6 +31,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,7 +52,7 @@ import picocli.CommandLine.Spec;
                     + " variable per header, such as MESSAGE_HEADER_SOURCE.",
             "",
             "Exit code 0 acks the message and 100 dead-letters it. Any other exit code redelivers it with"
-                    + " backoff; \"queue dead\" shows the end of the command's stderr.",
+                    + " backoff; \"queue dead\" shows the end of the command's stderr. The command of a cancelled message is terminated.",
             "",
             "Ctrl-C or SIGTERM waits for running commands to finish. A second signal stops them and "
                     + "releases their messages immediately."
@@ -176,7 +178,7 @@ public final class WorkCommand extends SingleQueueCommand {
             Signals.onSignal(signal -> onSignal(signal, children));
             try (QueueClient client = connect(cluster)) {
                 if (client != null && !isStopping()) {
-                    work(client, lease, leased -> handle(children, timeout, leased));
+                    work(client, lease, (leased, cancelled) -> handle(children, timeout, leased, cancelled));
                 }
             }
         }
@@ -298,17 +300,21 @@ public final class WorkCommand extends SingleQueueCommand {
         }
     }
 
-    private Verdict handle(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+    private Verdict handle(ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
+            throws InterruptedException {
         handling.incrementAndGet();
         try {
-            return draining || isStopping() ? new Verdict(Settlement.release()) : run(children, timeout, leased);
+            return draining || isStopping()
+                    ? new Verdict(Settlement.release())
+                    : run(children, timeout, leased, cancelled);
         } finally {
 
             handling.decrementAndGet();
         }
     }
 
-    private Verdict run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+    private Verdict run(ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
+            throws InterruptedException {
 
         MessageProcess process;
         try {
@@ -324,11 +330,13 @@ public final class WorkCommand extends SingleQueueCommand {
                 timeout.toNanos(),
                 KILL_GRACE_PERIOD.toNanos(),
                 NANOSECONDS);
+        Future<?> cancellation = terminateWhen(cancelled, process, children);
         Settlement outcome;
         try {
             outcome = process.awaitOutcome();
         } finally {
             termination.cancel(false);
+            cancellation.cancel(false);
             running.remove(process);
             children.onExit(process.process());
         }
@@ -342,6 +350,20 @@ public final class WorkCommand extends SingleQueueCommand {
             stop.countDown();
         }
         return new Verdict(outcome, outcome.kind() == Settlement.Kind.ACK ? process.result() : null);
+    }
+
+    private Future<?> terminateWhen(BooleanSupplier cancelled, MessageProcess process, ChildProcesses children) {
+        var nextSignal = new AtomicLong(System.nanoTime());
+        return scheduler.scheduleWithFixedDelay(
+                () -> {
+                    if (cancelled.getAsBoolean() && System.nanoTime() - nextSignal.get() >= 0) {
+                        nextSignal.set(System.nanoTime() + KILL_GRACE_PERIOD.toNanos());
+                        terminate(process, children, "cancelled", true);
+                    }
+                },
+                PAUSE_MILLIS,
+                PAUSE_MILLIS,
+                MILLISECONDS);
     }
 
     /** Sends SIGTERM on the first call, and SIGKILL on later calls. */

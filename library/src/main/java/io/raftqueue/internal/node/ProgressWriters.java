@@ -1,0 +1,107 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoreProgress;
+import io.raftqueue.internal.spi.JobReceipts;
+import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The deliveries of one node or client whose latest progress may not be stored yet. Thread-safe. */
+final class ProgressWriters {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProgressWriters.class);
+
+    private final Map<String, ProgressWriter> active = new ConcurrentHashMap<>();
+    private final LimitedWarnings failures = new LimitedWarnings(1, LOG::warn);
+
+    ProgressWriter create(ReplicatedQueue<?> queue, LeasedMessage<?> message) {
+        return new Job(queue, message).writer;
+    }
+
+    /** Submits the latest progress of these deliveries ahead of this thread's next command. */
+    void flush(String queue, List<DeliveryCommand.Delivery> deliveries) {
+        for (int i = 0; i < deliveries.size() && !active.isEmpty(); i++) {
+            ProgressWriter writer = active.get(key(queue, deliveries.get(i)));
+            if (writer != null) {
+                writer.flush();
+            }
+        }
+    }
+
+    void flushAll() {
+        active.values().forEach(ProgressWriter::flush);
+    }
+
+    private static String key(String queue, DeliveryCommand.Delivery delivery) {
+        return queue + '/' + delivery.id() + '/' + delivery.entry();
+    }
+
+    private final class Job implements ProgressWriter.Target {
+        private final ReplicatedQueue<?> queue;
+        private final LeasedMessage<?> message;
+        private final ProgressWriter writer;
+
+        Job(ReplicatedQueue<?> queue, LeasedMessage<?> message) {
+            this.queue = queue;
+            this.message = message;
+            this.writer = new ProgressWriter(this, queue.node.threads.timer);
+        }
+
+        @Override
+        public boolean isOpen() {
+            return !message.ended && !message.cancelled;
+        }
+
+        /** Bypasses the handle, because a handler's ack need not wait for its progress. */
+        @Override
+        public CompletableFuture<?> write(MessageBody value) {
+            var command = new StoreProgress(queue.name(), message.queueUid(), message.deliveryId(), value);
+            return queue.node.backend.submit(command, queue.deadline()).handle((result, failure) -> {
+                if (failure == null) {
+                    onResult(result);
+                } else if (isWorthRetrying(Causes.unwrap(failure))) {
+                    throw new CompletionException(failure);
+                }
+                return true;
+            });
+        }
+
+        private void onResult(Result result) {
+            JobReceipts.Status status = LongJobs.status(result);
+            if (status == JobReceipts.Status.CANCELLED) {
+                message.cancelled = true;
+            } else if (status == JobReceipts.Status.STALE) {
+                message.ended = true;
+            }
+        }
+
+        /** Logs the failure. Retries end with the lease, in case the application has dropped the delivery. */
+        private boolean isWorthRetrying(Throwable cause) {
+            Clock clock = queue.node.clock;
+            failures.add(
+                    "the progress of " + message + " may not be stored: " + Causes.oneLine(cause), clock.nanoTime());
+            return !(cause instanceof ClosedException) && message.leaseDeadline - clock.leaseNanoTime() > 0;
+        }
+
+        @Override
+        public void setActive(boolean isActive) {
+            String key = key(queue.name(), message.deliveryId());
+            if (isActive) {
+                active.put(key, writer);
+            } else {
+                active.remove(key, writer);
+            }
+        }
+    }
+}
