@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rewriting must free at least about as much as it writes. A queue therefore qualifies only if its released bodies are
  * as large as those of its tracked messages, and its untracked messages are rewritten only if they are covered too.
- * Subscribers each rewrite a body that they share, and free its neighbors only together: see {@link #sharers}.
+ * Subscribers each rewrite a body that they share, and free its neighbors only together: see {@link #sharers}. But
+ * backups and compaction copy those neighbors for each subscriber, so the garbage that is tolerated counts every copy.
  */
 final class Cleaning {
     private Cleaning() {}
@@ -26,12 +27,12 @@ final class Cleaning {
         long deadBytes = 0;
         Map<String, Long> sharers = sharers(queues);
         for (QueueData queue : queues.all()) {
-            long dead = reclaimableBytes(queue, sharers);
+            long dead = reclaimableBytes(queue, sharers, sharers);
             if (dead > 0
                     && dead >= queue.tracked.logBytes() + outcomeBytes(queue, sharers)
                     && !oldest(queue, sharers, 1).isEmpty()) {
                 qualified.add(queue);
-                deadBytes += dead;
+                deadBytes += reclaimableBytes(queue, sharers, Map.of());
             }
         }
         return deadBytes < minDeadBytes
@@ -87,18 +88,19 @@ final class Cleaning {
         return queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
     }
 
-    private static long reclaimableBytes(QueueData queue, Map<String, Long> sharers) {
+    /** @param divisors the sharers for the bytes in the log, or none for the bytes in a backup */
+    private static long reclaimableBytes(QueueData queue, Map<String, Long> sharers, Map<String, Long> divisors) {
         MessageBodies bodies = queue.bodies;
         if (bodies.deadBytes() == 0 || queue.isReleasingPurged()) {
             return 0;
         }
         StoredMessage head = bodies.locate(queue.range().firstId());
         if (coversRange(queue, sharers) || queue.range().isEmpty() || head.bodyQueue() != queue.uid()) {
-            return deadBytes(queue, sharers);
+            return deadBytes(queue, divisors);
         }
         // The range stays, and so does everything after its head.
         return bodies.secondary.bodies().deadBytes()
-                + share(bodies.primary.deadBytesBelow(head.body(), queue.tracked.size()), queue, sharers);
+                + share(bodies.primary.deadBytesBelow(head.body(), queue.tracked.size()), queue, divisors);
     }
 
     private static boolean coversRange(QueueData queue, Map<String, Long> sharers) {

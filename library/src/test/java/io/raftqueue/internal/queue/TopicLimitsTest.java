@@ -78,6 +78,16 @@ class TopicLimitsTest {
         assertThat(node.state.findPinningBodies(1, 100)).isNotNull();
     }
 
+    /** A backup has the consumed messages behind a waiting one once for each subscriber. */
+    @Test
+    void toleratedGarbageCountsTheCopyOfEachSubscriber() {
+        node.apply(subscribe("t", 10));
+        publishAndTake(BODY, 20);
+        long consumed = 100L * BODY.size();
+        assertThat(node.state.findPinningBodies(10 * consumed, 100)).isNotNull();
+        assertThat(node.state.findPinningBodies(11 * consumed, 100)).isNull();
+    }
+
     private void publishAndTake(MessageBody body, int takenPerDelayed) {
         node.send(
                 "t",
