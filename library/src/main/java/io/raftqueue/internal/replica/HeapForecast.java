@@ -21,6 +21,9 @@ final class HeapForecast {
 
     private static final int MIN_MEASUREMENTS = 4;
 
+    /** What a short sample measures is mostly caches and buffers, which do not keep growing. */
+    private static final int MAX_EXTRAPOLATION = 16;
+
     private final String source;
     private final long start;
     private final long end;
@@ -60,7 +63,7 @@ final class HeapForecast {
             firstLive = live;
         } else {
             growth = Math.max(0, (double) (live - firstLive) / (done - firstAt));
-            long expected = live + (long) (growth * (end - done));
+            long expected = live + furtherGrowth(live - firstLive, done - firstAt, end - done);
             if (live > MEASURED_SHARE * max && expected > max && Math.abs(expected - logged) > logged / 4) {
                 logged = expected;
                 LOG.warn("probably {}", advice(done, expected, 0));
@@ -68,6 +71,11 @@ final class HeapForecast {
         }
         double room = Math.max((double) (max - live), MIN_STEP_SHARE * max) / 3;
         nextCheck = done + Math.max(1, (long) Math.min((double) (end - start) / MIN_MEASUREMENTS, room / growth));
+    }
+
+    /** Returns the bytes that the remaining progress adds, given that the sampled progress has added {@code grown}. */
+    static long furtherGrowth(long grown, long sampled, long remaining) {
+        return (long) (Math.max(0, grown) * Math.min(MAX_EXTRAPOLATION, (double) remaining / sampled));
     }
 
     /**
