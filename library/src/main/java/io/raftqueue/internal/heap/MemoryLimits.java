@@ -70,6 +70,11 @@ public record MemoryLimits(long heap) {
         return heap / 16;
     }
 
+    /** The locations of the messages since the last snapshot. Above this limit, applying waits for the next one. */
+    public long unstoredLogIndex() {
+        return heap / 16;
+    }
+
     /** Messages that were fetched and have not reached their callers. */
     public long fetchedMessages() {
         return heap / 4;
@@ -139,7 +144,7 @@ public record MemoryLimits(long heap) {
 
     /**
      * The record offsets and block checksums that keep scattered reads small. They take about one byte for each
-     * kilobyte of the log, so the limit covers a backlog of 14 times the heap.
+     * kilobyte of the log, so the limit covers a backlog of 14 times the heap. Blocks of message locations share it.
      */
     public long logMetadataCache() {
         return share(64, 1_024);

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the bodies of messages, from their entry in memory or on disk, or a {@link CompactedFile}. Of a large record it
- * reads only the blocks with the message, and more only for a reader that proceeds in id order. Thread-safe.
+ * reads only the blocks with the message, or with {@link BodyOffsets} only the message. It reads more only for a reader
+ * that proceeds in id order. Thread-safe.
  */
 final class BodyStore {
     static final int MAX_BATCH_MESSAGES = 4096;
@@ -33,32 +34,49 @@ final class BodyStore {
 
     /** Returns the body of a message, or null if it is no longer stored. */
     byte @Nullable [] body(long queueUid, long id) {
-        QueueBodies queue = parts.messages.queue(queueUid);
-        if (queue == null || !queue.isReadable(id)) {
-            return null;
-        }
-        RunList.Location location = queue.locate(id);
-        Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
-        if (location != null && entry != null) {
-            return format.body(entry.payload(), location.slot());
-        }
-        byte[] cached = cache.body(queueUid, id);
-        return cached != null ? cached : read(queue, id, location);
+        return body(queueUid, id, 0);
     }
 
-    private byte @Nullable [] read(QueueBodies queue, long id, RunList.@Nullable Location location) {
-        int window = readAhead.begin(queue.uid, id);
-        List<byte[]> bodies = null;
-        if (location != null) {
-            bodies = parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
-            Entry entry = bodies == null ? parts.reader.entry(location.entry()) : null;
-            if (entry != null) {
-                return format.body(entry.payload(), location.slot());
+    /** @param minWindow how many bytes of this and the following messages the caller is going to read */
+    private byte @Nullable [] body(long queueUid, long id, int minWindow) {
+        MessageIndex.Place tried = null;
+        while (true) { // a compaction or an installed snapshot may move the body during the read
+            QueueBodies queue = parts.messages.queue(queueUid);
+            if (queue == null || !queue.isReadable(id)) {
+                return null;
             }
+            byte[] body = cache.body(queueUid, id);
+            if (body != null) {
+                return body;
+            }
+            MessageIndex.Place place = parts.messages.locate(queue, id, true);
+            body = place == null ? null : read(queue, id, place, minWindow);
+            boolean unmoved = place == null || (tried != null && tried.file() == place.file());
+            if (body != null || (unmoved && queue == parts.messages.queue(queueUid))) {
+                return body;
+            }
+            tried = place;
         }
-        bodies = bodies == null ? parts.compacted.bodies(queue.uid, id, window) : bodies;
+    }
+
+    private byte @Nullable [] read(QueueBodies queue, long id, MessageIndex.Place place, int minWindow) {
+        RunList.Location location = place.location();
+        Entry entry = place.isInLog() ? parts.reader.inMemory(location.entry()) : null;
+        if (entry != null) {
+            return format.body(entry.payload(), location.slot());
+        }
+        int window = Math.max(minWindow, readAhead.begin(queue.uid, id));
+        Segment file = place.file();
+        List<byte[]> bodies = file == null ? null : parts.offsets.bodies(file, queue.uid, id, window);
+        if (bodies == null && file != null && file.compacted) {
+            CompactedFile compacted = parts.compacted.of(file);
+            bodies = compacted == null ? null : compacted.bodies(location, window, parts.gate, parts.disk.path());
+        } else if (bodies == null) {
+            bodies = parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
+            entry = bodies == null ? parts.reader.entry(location.entry()) : null;
+        }
         if (bodies == null) {
-            return null;
+            return entry == null ? null : format.body(entry.payload(), location.slot());
         }
         if (bodies.size() > 1) {
             cache.put(queue.uid, id, bodies);
@@ -67,67 +85,55 @@ final class BodyStore {
         return bodies.get(0);
     }
 
-    /** Returns the message's body, and those of the following messages in the same entry that lie within the window. */
+    /**
+     * Returns the message's body, and those of the following messages in the same entry, reading about as much as the window.
+     * Blocks that hold only messages of other queues are skipped.
+     */
     private List<byte[]> from(PartialRecord record, QueueBodies queue, long id, RunList.Location location, int window) {
         ByteSource.Range first = format.locate(record, location.slot());
         List<ByteSource.Range> ranges = new ArrayList<>();
         ranges.add(first);
+        int start = first.from();
         int end = first.to();
-        while (end - first.from() < window && ranges.size() < MAX_BATCH_MESSAGES) {
-            RunList.Location next = queue.locate(id + ranges.size());
-            ByteSource.Range range =
-                    next == null || next.entry() != location.entry() ? null : format.locate(record, next.slot());
-            if (range == null || range.from() < end || range.to() - first.from() > window) {
+        long bytes = (long) end - start;
+        while (bytes < window && ranges.size() < MAX_BATCH_MESSAGES) {
+            MessageIndex.Place next = parts.messages.locate(queue, id + ranges.size(), true);
+            if (next == null || !next.isInLog() || next.location().entry() != location.entry()) {
                 break;
+            }
+            ByteSource.Range range = format.locate(record, next.location().slot());
+            int gap = range.from() - end;
+            bytes += Math.min(gap, MetadataCache.CELL_BYTES) + range.to() - range.from();
+            if (gap < 0 || bytes > window) {
+                break;
+            }
+            if (gap > MetadataCache.CELL_BYTES) {
+                record.load(start, end);
+                start = range.from();
             }
             ranges.add(range);
             end = range.to();
         }
-        record.load(first.from(), end);
+        record.load(start, end);
         List<byte[]> bodies = new ArrayList<>(ranges.size());
         ranges.forEach(range -> bodies.add(record.bytes(range.from(), range.to())));
         return bodies;
     }
 
-    /** Returns the body if it was read ahead or its entry is cached and small, otherwise null. */
+    /** Returns the body if it was read ahead, or if its location and its small entry are cached, otherwise null. */
     byte @Nullable [] cachedBody(long queueUid, long id) {
         QueueBodies queue = parts.messages.queue(queueUid);
-        RunList.Location location = queue == null ? null : queue.locate(id);
-        Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
-        if (entry != null && location != null && entry.payload().length <= SMALL_ENTRY_BYTES) {
-            return format.body(entry.payload(), location.slot());
+        if (queue == null || !queue.isReadable(id)) {
+            return null;
         }
-        return queue != null && queue.isReadable(id) ? cache.body(queueUid, id) : null;
-    }
-
-    /**
-     * Reads consecutive messages from {@code fromId} on, until {@code toId} or {@code maxBytes} is reached or a body is
-     * missing. Faster than one by one, because each entry is looked up only once.
-     */
-    private List<byte[]> bodies(QueueBodies queue, long fromId, long toId, long maxBytes) {
-        List<byte[]> found = new ArrayList<>();
-        long[] bytes = new long[1];
-        queue.copy(fromId, Math.min(toId, fromId + MAX_BATCH_MESSAGES))
-                .forEach(fromId, toId, (firstId, count, entryIndex, slot) -> {
-                    if (firstId != fromId + found.size() || bytes[0] >= maxBytes) {
-                        return;
-                    }
-                    Entry entry = parts.reader.entry(entryIndex);
-                    for (int i = 0; i < count && entry != null && bytes[0] < maxBytes; i++) {
-                        byte[] body = format.body(entry.payload(), slot + i);
-                        found.add(body);
-                        bytes[0] += body.length;
-                    }
-                });
-        while (bytes[0] < maxBytes && fromId + found.size() < toId && found.size() < MAX_BATCH_MESSAGES) {
-            byte[] body = body(queue.uid, fromId + found.size());
-            if (body == null) {
-                break;
-            }
-            found.add(body);
-            bytes[0] += body.length;
-        }
-        return found;
+        byte[] body = cache.body(queueUid, id);
+        MessageIndex.Place place = body == null ? parts.messages.locate(queue, id, false) : null;
+        Entry entry = place != null && place.isInLog()
+                ? parts.reader.inMemory(place.location().entry())
+                : null;
+        return place != null && entry != null && entry.payload().length <= SMALL_ENTRY_BYTES
+                ? format.body(entry.payload(), place.location().slot())
+                : body;
     }
 
     /**
@@ -137,16 +143,17 @@ final class BodyStore {
      * they already have.
      */
     byte @Nullable [] record(MessageRange wanted) {
-        QueueBodies queue = parts.messages.queue(wanted.queueUid());
-        if (queue == null || !queue.isReadable(wanted.firstId())) {
-            return null;
+        List<byte[]> found = new ArrayList<>();
+        long bytes = 0;
+        while (bytes < CompactedFileWriter.RECORD_BYTES
+                && found.size() < Math.min(MAX_BATCH_MESSAGES, wanted.count())) {
+            byte[] body = body(wanted.queueUid(), wanted.firstId() + found.size(), CompactedFileWriter.RECORD_BYTES);
+            if (body == null) {
+                return null;
+            }
+            found.add(body);
+            bytes += body.length;
         }
-        List<byte[]> found = bodies(queue, wanted.firstId(), wanted.end(), CompactedFileWriter.RECORD_BYTES);
-        long bytes = found.stream().mapToLong(body -> body.length).sum();
-        boolean complete = bytes >= CompactedFileWriter.RECORD_BYTES
-                || found.size() == Math.min(MAX_BATCH_MESSAGES, wanted.count());
-        return complete && !found.isEmpty()
-                ? CompactedFileWriter.payload(wanted.queueUid(), wanted.firstId(), found)
-                : null;
+        return found.isEmpty() ? null : CompactedFileWriter.payload(wanted.queueUid(), wanted.firstId(), found);
     }
 }

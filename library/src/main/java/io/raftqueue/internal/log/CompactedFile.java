@@ -3,12 +3,9 @@ package io.raftqueue.internal.log;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -28,13 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class CompactedFile {
     static final int RECORD_HEADER_BYTES = 20;
     static final int FOOTER_BYTES = 8;
-    private static final int MAX_SUMMARY_BYTES = 256 << 20;
 
     final Segment segment;
     final long installedWith;
-    private final Map<Long, RunList> runs = new HashMap<>();
     private final RecordFinder records;
-    private long messages;
 
     private CompactedFile(Segment segment, long installedWith, RecordFinder records) {
         this.segment = segment;
@@ -42,7 +36,8 @@ final class CompactedFile {
         this.records = records;
     }
 
-    static CompactedFile open(RecordFinder records, String name, long sequence, UUID incarnation) throws IOException {
+    static CompactedFile open(RecordFinder records, FailureGate gate, String name, long sequence, UUID incarnation)
+            throws IOException {
         DiskDirectory disk = records.disk;
         Checksum checksum = records.checksum;
         try (DiskFile file = disk.open(name)) {
@@ -55,47 +50,28 @@ final class CompactedFile {
             ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
             file.readFully(footer, summaryEnd);
             long start = footer.getLong(0);
-            if (start >= SegmentHeader.BYTES && start < summaryEnd && summaryEnd - start <= MAX_SUMMARY_BYTES) {
-                byte[] bytes = new byte[(int) (summaryEnd - start)];
-                file.readFully(ByteBuffer.wrap(bytes), start);
-                ByteBuffer in = SegmentSummary.decode(bytes, segment, new TermIndex(), new InternalIndex(), checksum);
-                if (in != null && compacted.readRuns(in)) {
-                    segment.countMessages(compacted.messages - segment.messages());
-                    segment.markSummarized();
-                    return compacted;
-                }
+            RunTable.Region runs = start < SegmentHeader.BYTES
+                    ? null
+                    : SegmentSummary.read(
+                            file, start, summaryEnd, segment, new TermIndex(), new InternalIndex(), checksum);
+            if (runs != null && compacted.readRuns(runs, gate)) {
+                segment.markSummarized();
+                return compacted;
             }
             throw new CorruptLogException(disk, name, summaryEnd, "its summary cannot be read");
         }
     }
 
     /** Reads the runs. Returns false if they are invalid for a file of this size. */
-    private boolean readRuns(ByteBuffer in) {
+    private boolean readRuns(RunTable.Region region, FailureGate gate) throws IOException {
         try {
-            long queues = RunList.varint(in);
-            for (long i = 0; i < queues; i++) {
-                RunList list = new RunList();
-                runs.put(in.getLong(), list);
-                list.read(in, 0);
-                long maxMessages = segment.end() / Integer.BYTES - messages;
-                if (list.messages() < 0 || list.messages() > maxMessages) {
-                    return false;
-                }
-                messages += list.messages();
-            }
-            return true;
-        } catch (BufferUnderflowException | IllegalArgumentException e) {
+            segment.replaceRuns(RunTable.open(records, gate, region));
+        } catch (IllegalArgumentException e) {
             return false; // the checksum matches, but the content is invalid
         }
-    }
-
-    Map<Long, RunList> runs() {
-        return runs;
-    }
-
-    RunList.@Nullable Location locate(long uid, long id) {
-        RunList list = runs.get(uid);
-        return list == null ? null : list.find(id);
+        segment.countMessages(segment.runs().messages() - segment.messages());
+        return segment.messages() <= segment.end() / Integer.BYTES
+                && segment.runs().liesWithin(segment.firstIndex(), segment.lastIndex());
     }
 
     /**
@@ -196,15 +172,5 @@ final class CompactedFile {
         } finally {
             segment.release();
         }
-    }
-
-    /** Returns the number of messages of the queue in this file with {@code from <= id < to}. */
-    long count(long uid, long from, long to) {
-        RunList list = runs.get(uid);
-        long[] count = new long[1];
-        if (list != null) {
-            list.forEach(from, to, (firstId, n, entry, slot) -> count[0] += n);
-        }
-        return count[0];
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.DiskFile;
+import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -22,6 +23,10 @@ final class CompactedFileWriter implements AutoCloseable {
     private final Segment segment;
     private final TreeMap<Long, RunList> runs = new TreeMap<>();
     private final byte[] header = new byte[RecordFormat.HEADER_BYTES];
+
+    /** The last records, which are not in the file yet. Many queues have many small ones. */
+    private WireWriter unwritten = new WireWriter(0);
+
     private long messages;
     private boolean published;
 
@@ -64,6 +69,7 @@ final class CompactedFileWriter implements AutoCloseable {
         return list == null || b.getLong(8) >= list.nextId();
     }
 
+    /** Adds a record. After a full disk the call can be repeated. */
     void add(byte[] payload) throws IOException {
         ByteBuffer b = ByteBuffer.wrap(payload);
         long uid = b.getLong(0);
@@ -71,10 +77,19 @@ final class CompactedFileWriter implements AutoCloseable {
         long ordinal = segment.isEmpty() ? 1 : segment.lastIndex() + 1;
         Entry record = new Entry(ordinal, 0, false, 0, payload);
         RecordFormat.writeHeader(header, record, 0, parts.checksum);
-        SegmentPreallocator.requireFreeSpace(
-                parts.disk, RecordFormat.sizeOf(record) + SegmentPreallocator.margin(parts.options.segmentBytes()));
-        file.writeFully(ByteBuffer.wrap(header), segment.end());
-        file.writeFully(ByteBuffer.wrap(payload), segment.end() + header.length);
+        // The first records are written at once, so that even a small file checks the free space.
+        if (segment.end() > RECORD_BYTES && unwritten.size() + payload.length < RECORD_BYTES) {
+            unwritten.putBytes(header).putBytes(payload);
+        } else {
+            SegmentPreallocator.requireFreeSpace(
+                    parts.disk,
+                    unwritten.size()
+                            + RecordFormat.sizeOf(record)
+                            + SegmentPreallocator.margin(parts.options.segmentBytes()));
+            flush();
+            file.writeFully(ByteBuffer.wrap(header), segment.end());
+            file.writeFully(ByteBuffer.wrap(payload), segment.end() + header.length);
+        }
         runs.computeIfAbsent(uid, u -> new RunList()).add(b.getLong(8), count, ordinal, 0);
         if (payload.length >= BlockChecksums.MIN_RECORD_BYTES && parts.metadata.hasRoomFor(payload.length)) {
             var checksums = new BlockChecksums(
@@ -91,6 +106,16 @@ final class CompactedFileWriter implements AutoCloseable {
         messages += count;
     }
 
+    private void flush() throws IOException {
+        file.writeFully(ByteBuffer.wrap(unwritten.backing(), 0, unwritten.size()), segment.end() - unwritten.size());
+        unwritten = new WireWriter(0);
+    }
+
+    private void writeRuns(WireWriter out) {
+        out.putVarint(runs.size());
+        runs.forEach((uid, list) -> list.write(out.putLong(uid)));
+    }
+
     boolean isFull() {
         return segment.end() >= FILE_BYTES;
     }
@@ -101,18 +126,13 @@ final class CompactedFileWriter implements AutoCloseable {
 
     /** Completes, fsyncs and renames the file. The rename is durable after the next directory fsync. */
     String publish() throws IOException {
-        long summaryOffset = segment.end();
-        byte[] summary = SegmentSummary.encode(segment, new TermIndex(), new InternalIndex(), parts.checksum, out -> {
-            out.putVarint(runs.size());
-            runs.forEach((uid, list) -> {
-                out.putLong(uid);
-                list.write(out);
-            });
-        });
-        ByteBuffer end = ByteBuffer.allocate(summary.length + CompactedFile.FOOTER_BYTES);
-        end.put(summary).putLong(summaryOffset).flip();
-        file.writeFully(end, summaryOffset);
-        long size = summaryOffset + summary.length + CompactedFile.FOOTER_BYTES;
+        flush();
+        byte[] head = SegmentSummary.head(segment, new TermIndex(), new InternalIndex());
+        RunTable.Region table = SegmentSummary.write(
+                parts.records, file, name, segment.end(), head, sink -> WireWriter.writeChunked(this::writeRuns, sink));
+        long footer = table.position() + table.length() + Integer.BYTES;
+        file.writeFully(ByteBuffer.allocate(CompactedFile.FOOTER_BYTES).putLong(0, segment.end()), footer);
+        long size = footer + CompactedFile.FOOTER_BYTES;
         file.writeFully(
                 SegmentHeader.encode(
                         SegmentHeader.Kind.COMPACTED, sequence, size, installedWith, parts.incarnation, parts.checksum),

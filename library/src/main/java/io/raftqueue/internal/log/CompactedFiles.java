@@ -3,13 +3,16 @@ package io.raftqueue.internal.log;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The compacted files, oldest first. If several contain a message, the newest wins. */
+/** The compacted files, oldest first. The {@link MessageIndex} knows which one a message is read from. */
 final class CompactedFiles {
     private final LogComponents parts;
     private volatile List<CompactedFile> files = List.of();
+    private final Map<Segment, CompactedFile> bySegment = new ConcurrentHashMap<>();
     private final AtomicLong nextSequence = new AtomicLong(1);
 
     CompactedFiles(LogComponents parts) {
@@ -30,6 +33,7 @@ final class CompactedFiles {
                 file.segment.delete();
             } else {
                 found.add(file);
+                bySegment.put(file.segment, file);
             }
         }
         files = List.copyOf(found);
@@ -46,47 +50,28 @@ final class CompactedFiles {
 
     CompactedFile open(String name) throws IOException {
         long sequence = SegmentHeader.sequenceOf(SegmentHeader.Kind.COMPACTED, name, ".seg");
-        return CompactedFile.open(parts.records, name, sequence, parts.incarnation);
+        return CompactedFile.open(parts.records, parts.gate, name, sequence, parts.incarnation);
     }
 
     synchronized void add(CompactedFile file) {
         List<CompactedFile> updated = new ArrayList<>(files);
         updated.add(file);
+        bySegment.put(file.segment, file);
         files = List.copyOf(updated);
     }
 
     synchronized void remove(CompactedFile file) throws IOException {
         List<CompactedFile> remaining = new ArrayList<>(files);
         remaining.remove(file);
+        bySegment.remove(file.segment);
         files = List.copyOf(remaining);
         file.segment.delete();
     }
 
-    synchronized void replaceAll(List<CompactedFile> installed) throws IOException {
-        List<CompactedFile> old = files;
-        files = List.copyOf(installed);
-        for (CompactedFile file : old) {
-            file.segment.delete();
-        }
-    }
-
-    /** Returns the message's body and possibly those of the next ids, or null if no file has the message. */
+    /** Returns the file of a compacted segment, or null if it was deleted. */
     @Nullable
-    List<byte[]> bodies(long uid, long id, int window) {
-        List<CompactedFile> current;
-        do {
-            current = files;
-            for (int i = current.size() - 1; i >= 0; i--) {
-                CompactedFile file = current.get(i);
-                RunList.Location location = file.locate(uid, id);
-                List<byte[]> bodies =
-                        location == null ? null : file.bodies(location, window, parts.gate, parts.disk.path());
-                if (bodies != null) {
-                    return bodies;
-                }
-            }
-        } while (current != files); // the bodies of a concurrently deleted file are in a newer one
-        return null;
+    CompactedFile of(Segment segment) {
+        return bySegment.get(segment);
     }
 
     void close() {

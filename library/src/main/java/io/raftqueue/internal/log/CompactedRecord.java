@@ -75,7 +75,7 @@ final class CompactedRecord {
     }
 
     /** Returns the position after the message whose length is at this position. */
-    private static int end(ByteSource payload, int at) {
+    static int end(ByteSource payload, int at) {
         int remaining = payload.length() - at - Integer.BYTES;
         int length = remaining < 0 ? -1 : payload.intAt(at);
         if (length < 0 || length > remaining) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,8 @@ import org.jspecify.annotations.Nullable;
  * share is copied, and counted against the limit, once for each.
  */
 final class Compaction implements AutoCloseable {
-    /** The byte limit of one compaction, because other work waits for the same thread. */
-    private static final long MAX_BYTES = 8 << 20;
-
-    /** A segment is copied in this many parts, which bounds the memory for the locations of its messages. */
-    private static final int PASSES = 16;
+    /** A segment is copied in parts of about this many runs, which bounds the memory for their locations. */
+    private static final int RUNS_PER_PASS = 32 << 10;
 
     /** Messages with consecutive ids in consecutive slots of one entry. */
     private record Run(long uid, long firstId, int count, long entry, int slot) {}
@@ -36,8 +34,9 @@ final class Compaction implements AutoCloseable {
         this.parts = parts;
     }
 
-    boolean isFull() {
-        return copiedBytes + skippedBytes >= MAX_BYTES;
+    /** Returns the bytes of the messages that were read so far, whether they were copied or not. */
+    long work() {
+        return copiedBytes + skippedBytes;
     }
 
     /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
@@ -46,24 +45,39 @@ final class Compaction implements AutoCloseable {
             return false; // subscribers share slots, so the locations alone could fill the heap
         }
         Records records = new Records(maxBytes);
-        List<QueueBodies> queues = parts.messages.queues();
-        long step = (segment.lastIndex() - segment.firstIndex()) / PASSES + 1;
+        long passes = Math.min(segment.liveMessages(), segment.runs().runs()) / RUNS_PER_PASS + 1;
+        long step = (segment.lastIndex() - segment.firstIndex()) / passes + 1;
         for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.overLimit; from += step) {
-            copy(runsInLogOrder(queues, from, Math.min(segment.lastIndex(), from + step - 1)), records);
+            copy(runsInLogOrder(segment, from, from + step - 1), records);
         }
-        return write(records);
+        if (records.overLimit) {
+            skippedBytes += records.totalBytes;
+            return false;
+        }
+        for (QueueRecords queue : records.byQueue.values()) {
+            queue.endRecord();
+            write(queue);
+        }
+        return true;
     }
 
     /** An entry may hold messages of many queues. Copying queue by queue would read the segment once for each. */
-    private static List<Run> runsInLogOrder(List<QueueBodies> queues, long fromEntry, long toEntry) {
+    private List<Run> runsInLogOrder(Segment segment, long fromEntry, long toEntry) throws IOException {
         List<Run> runs = new ArrayList<>();
-        for (QueueBodies queue : queues) {
-            queue.readableWithin(fromEntry, toEntry)
-                    .forEach(
-                            0,
-                            Long.MAX_VALUE,
-                            (firstId, count, entry, slot) -> runs.add(new Run(queue.uid, firstId, count, entry, slot)));
-        }
+        segment.runs().forEach((uid, group) -> {
+            QueueBodies queue =
+                    group.entry > toEntry || group.lastEntry() < fromEntry ? null : parts.messages.queue(uid);
+            if (queue == null) {
+                return;
+            }
+            for (MessageRange range : queue.readableWithin(group.firstId, group.nextId())) {
+                group.forEach(range.firstId(), range.end(), (firstId, count, entry, slot) -> {
+                    if (entry >= fromEntry && entry <= toEntry) {
+                        runs.add(new Run(uid, firstId, count, entry, slot));
+                    }
+                });
+            }
+        });
         runs.sort(Comparator.comparingLong(Run::entry)); // stable, so the ids of each queue still ascend
         return runs;
     }
@@ -80,40 +94,78 @@ final class Compaction implements AutoCloseable {
         }
     }
 
-    /** Like {@link #copy(Segment, long)} for compacted files, ordered by queue and id. */
-    boolean copy(List<CompactedFile> files, long maxBytes) throws IOException {
-        Records records = new Records(maxBytes);
-        TreeSet<Long> uids = new TreeSet<>();
-        files.forEach(file -> uids.addAll(file.runs().keySet()));
-        for (long uid : uids) {
-            QueueBodies queue = parts.messages.queue(uid);
-            if (queue != null) {
-                copy(queue, chunks(files, uid), records);
-            }
+    /** Like {@link #copy(Segment, long)}. The file is read twice, so that its messages need not fit into the heap. */
+    boolean copy(CompactedFile file, long maxBytes) throws IOException {
+        long[] bytes = new long[1];
+        read(List.of(file), queue -> {
+            queue.payloads.forEach(payload -> bytes[0] += payload.length - CompactedFile.RECORD_HEADER_BYTES);
+            queue.payloads.clear();
+            return bytes[0] <= maxBytes;
+        });
+        if (bytes[0] > maxBytes) {
+            skippedBytes += bytes[0];
+            return false;
         }
-        return write(records);
+        merge(List.of(file));
+        return true;
+    }
+
+    /** Copies the live messages of compacted files as a stream, ordered by queue and id. */
+    void merge(List<CompactedFile> files) throws IOException {
+        read(files, queue -> {
+            write(queue);
+            return true;
+        });
+    }
+
+    /** Removes the finished records of a queue, and returns whether it wants more. */
+    private interface RecordSink {
+        boolean drain(QueueRecords queue) throws IOException;
+    }
+
+    private void read(List<CompactedFile> files, RecordSink sink) throws IOException {
+        Set<Long> uids = new TreeSet<>();
+        for (CompactedFile file : files) {
+            file.segment.runs().forEachRange(range -> uids.add(range.queueUid()));
+        }
+        // The files stay open, because each queue may have only a small record in them.
+        List<Segment> held = files.stream()
+                .map(file -> file.segment)
+                .filter(Segment::acquire)
+                .toList();
+        try {
+            for (long uid : uids) {
+                QueueBodies queue = parts.messages.queue(uid);
+                if (queue != null && !read(queue, chunks(files, uid), sink)) {
+                    return;
+                }
+            }
+        } finally {
+            held.forEach(Segment::release);
+        }
     }
 
     private static List<Chunk> chunks(List<CompactedFile> files, long uid) {
         List<Chunk> chunks = new ArrayList<>();
         for (CompactedFile file : files) {
-            RunList runs = file.runs().get(uid);
-            if (runs != null) {
-                runs.forEach(
-                        0,
-                        Long.MAX_VALUE,
-                        (firstId, count, ordinal, slot) -> chunks.add(new Chunk(file, firstId, count, ordinal, slot)));
-            }
+            file.segment
+                    .runs()
+                    .forEach(
+                            uid,
+                            0,
+                            Long.MAX_VALUE,
+                            (firstId, count, ordinal, slot) ->
+                                    chunks.add(new Chunk(file, firstId, count, ordinal, slot)));
         }
         chunks.sort(Comparator.comparingLong(Chunk::firstId));
         return chunks;
     }
 
-    private void copy(QueueBodies queue, List<Chunk> chunks, Records records) {
+    private boolean read(QueueBodies queue, List<Chunk> chunks, RecordSink sink) throws IOException {
+        QueueRecords records = new QueueRecords(queue.uid);
         long next = 0; // a crash may have left a message in two files
         for (Chunk chunk : chunks) {
-            if (records.overLimit
-                    || !queue.isReadableWithin(Math.max(next, chunk.firstId()), chunk.firstId() + chunk.count())) {
+            if (!queue.isReadableWithin(Math.max(next, chunk.firstId()), chunk.firstId() + chunk.count())) {
                 continue;
             }
             byte[] payload = chunk.file().read(chunk.ordinal(), parts.gate, parts.disk.path());
@@ -121,19 +173,20 @@ final class Compaction implements AutoCloseable {
             for (int i = 0; i < chunk.count() && payload != null; i++) {
                 long id = chunk.firstId() + i;
                 if (id >= next && queue.isReadable(id)) {
-                    records.add(queue.uid, id, bodies.get(chunk.slot() + i));
+                    records.add(id, bodies.get(chunk.slot() + i));
                     next = id + 1;
                 }
             }
+            if (!sink.drain(records)) {
+                return false;
+            }
         }
+        records.endRecord();
+        return sink.drain(records);
     }
 
-    private boolean write(Records records) throws IOException {
-        if (records.overLimit) {
-            skippedBytes += records.totalBytes;
-            return false;
-        }
-        for (byte[] payload : records.payloads()) {
+    private void write(QueueRecords queue) throws IOException {
+        for (byte[] payload : queue.payloads) {
             CompactedFileWriter open = writer;
             if (open != null && (open.isFull() || !open.accepts(payload))) {
                 publish();
@@ -146,16 +199,18 @@ final class Compaction implements AutoCloseable {
             open.add(payload);
             copiedBytes += payload.length;
         }
-        return true;
+        queue.payloads.clear();
     }
 
-    /** Makes the copies durable and visible to readers. The old files may then be deleted. */
+    /** Makes the copies durable and visible to readers. The old files then have no live messages. */
     void publish() throws IOException {
         CompactedFileWriter open = writer;
         if (open != null && open.messages() > 0) {
             String name = open.publish();
             parts.disk.sync();
-            parts.compacted.add(parts.compacted.open(name));
+            CompactedFile file = parts.compacted.open(name);
+            parts.compacted.add(file);
+            parts.messages.assign(file.segment);
             writer = null;
         }
     }
@@ -182,16 +237,6 @@ final class Compaction implements AutoCloseable {
             byQueue.computeIfAbsent(uid, QueueRecords::new).add(id, body);
             totalBytes += body.length + Integer.BYTES;
             overLimit |= totalBytes > maxBytes;
-        }
-
-        /** Returns the records, ordered by queue and id. */
-        List<byte[]> payloads() {
-            List<byte[]> all = new ArrayList<>();
-            for (QueueRecords queue : byQueue.values()) {
-                queue.endRecord();
-                all.addAll(queue.payloads);
-            }
-            return all;
         }
     }
 

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * log-000000000001.seg        {@link SegmentHeader}, {@link RecordFormat}: the entries
  * log-000000000001.idx        {@link SegmentSummary} of a full segment
  * carried-000000000001.seg    {@link CompactedFile}: bodies without their entries
+ * *.offsets                   {@link BodyOffsets} of a segment or compacted file; optional, rebuilt if lost
  * snapshot-000000000001.snap  {@link SnapshotFile}: the state without the bodies
  * reserve                     space that is released when the disk is full
  * restored                    {@link RestoredFile}: other nodes may have newer data

@@ -5,12 +5,14 @@ import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,7 @@ final class LogComponents {
     final LogReader reader;
     final CompactedFiles compacted;
     final MessageIndex messages;
+    final BodyOffsets offsets;
     final BodyStore bodies;
     final SnapshotStore snapshots;
     final long lastTime;
@@ -97,7 +100,8 @@ final class LogComponents {
         read.empty.forEach(preallocation::addRecovered);
         this.reader = new LogReader(this);
         this.compacted = new CompactedFiles(this);
-        this.messages = new MessageIndex(segments, compacted);
+        this.messages = new MessageIndex(segments);
+        this.offsets = new BodyOffsets(this);
         this.bodies = new BodyStore(this, format);
         recoverMessages(snapshot, read.summaries);
         if (segments.all().length == 0 || segments.active().isSummarized()) { // a segment with a summary is full
@@ -122,22 +126,25 @@ final class LogComponents {
         return TermAndVote.create(disk, checksum);
     }
 
-    private void recoverMessages(SnapshotFile snapshot, List<ByteBuffer> summaries) throws IOException {
-        compacted.recover(snapshot.snapshot().index());
-        messages.reset(snapshot.queues(), List.of());
-        try {
-            summaries.forEach(messages::restoreRuns);
-            messages.restoreRuns(ByteBuffer.wrap(snapshot.runs()));
-            messages.requireRunsWithin(snapshot.queues(), snapshot.snapshot().index());
-        } catch (IllegalArgumentException | BufferUnderflowException e) {
-            reportCorruption(new CorruptLogException(
-                    disk.path(),
-                    SnapshotFile.fileName(snapshot.snapshot().index()),
-                    -1,
-                    "it and the summaries of the segments do not fit together",
-                    e));
+    private void recoverMessages(SnapshotFile snapshot, Map<Segment, RunTable.Region> summaries) throws IOException {
+        long index = snapshot.snapshot().index();
+        compacted.recover(index);
+        for (Map.Entry<Segment, RunTable.Region> summary : summaries.entrySet()) {
+            recoverRuns(summary.getKey(), summary.getValue(), index);
         }
-        messages.countReadable();
+        Segment last = snapshot.runsFrom() > index ? null : segments.containing(snapshot.runsFrom());
+        if (index > 0) {
+            recoverRuns(last, snapshot.runsInFile(), index);
+        }
+        try {
+            messages.reset(snapshot.queues(), List.of(), indexedFiles());
+        } catch (IllegalArgumentException e) {
+            reportInvalidRuns(index, e);
+        }
+        if (last != null) {
+            last.countMessages(last.liveMessages());
+        }
+        offsets.recover();
         for (LiveQueue queue : snapshot.queues()) {
             long missing = messages.missing(queue);
             if (missing > 0) {
@@ -148,6 +155,36 @@ final class LogComponents {
                         missing + " messages of queue " + queue.uid() + " wait by it, but are in no segment"));
             }
         }
+    }
+
+    private void recoverRuns(@Nullable Segment segment, RunTable.Region region, long snapshotIndex) throws IOException {
+        try {
+            RunTable runs = RunTable.open(records, gate, region);
+            if (segment != null) {
+                segment.replaceRuns(runs);
+                if (!runs.liesWithin(segment.firstIndex(), Math.min(segment.lastIndex(), snapshotIndex))) {
+                    throw new IllegalArgumentException("runs outside of " + segment.name);
+                }
+            }
+        } catch (IllegalArgumentException e) {
+            reportInvalidRuns(snapshotIndex, e);
+        }
+    }
+
+    private void reportInvalidRuns(long snapshotIndex, IllegalArgumentException cause) {
+        reportCorruption(new CorruptLogException(
+                disk.path(),
+                SnapshotFile.fileName(snapshotIndex),
+                -1,
+                "it and the summaries of the segments do not fit together",
+                cause));
+    }
+
+    /** Returns the files that have a {@link RunTable}: the compacted files, then the log segments, each oldest first. */
+    List<Segment> indexedFiles() {
+        return Stream.concat(compacted.all().stream().map(file -> file.segment), Stream.of(segments.all()))
+                .filter(Segment::hasRuns)
+                .toList();
     }
 
     /** Throws the exception, or records it in salvage mode. */
@@ -164,16 +201,16 @@ final class LogComponents {
         return corruption;
     }
 
-    /** Deletes summaries whose segments are gone, after a crash between two deletions. */
+    /** Deletes what belongs to files that are gone, after a crash between two deletions or a rollback. */
     private void removeOrphans() throws IOException {
-        List<String> names = disk.list();
+        Set<String> names = new TreeSet<>(disk.list());
         for (String name : names) {
             boolean summary = SegmentHeader.sequenceOf(SegmentHeader.Kind.LOG, name, SegmentSummary.SUFFIX) >= 0;
             String segment = name.substring(0, name.lastIndexOf('.') + 1) + "seg";
             boolean oldSnapshot = SnapshotFile.isName(name)
                     && !name.equals(
                             SnapshotFile.fileName(snapshots.newest().snapshot().index()));
-            if ((summary && !names.contains(segment)) || oldSnapshot) {
+            if (((summary || BodyOffsets.isName(name)) && !names.contains(segment)) || oldSnapshot) {
                 disk.delete(name);
             }
         }
@@ -233,11 +270,17 @@ final class LogComponents {
 
     /** Adds the bodies' new locations before removing the old ones, so that readers always find them. */
     private void replaceAll(TransferredSnapshot arrived, Segment fresh, List<String> names) throws IOException {
-        List<CompactedFile> newFiles = new ArrayList<>();
+        List<CompactedFile> oldFiles = compacted.all();
+        List<Segment> newFiles = new ArrayList<>();
         for (String name : names) {
-            newFiles.add(compacted.open(name));
+            CompactedFile file = compacted.open(name);
+            compacted.add(file);
+            newFiles.add(file.segment);
         }
-        compacted.replaceAll(newFiles);
+        messages.reset(arrived.file().queues(), arrived.taken(), newFiles);
+        for (CompactedFile file : oldFiles) {
+            compacted.remove(file);
+        }
         long logStart = arrived.file().logStart();
         Segment[] old = segments.all();
         segments.replaceAll(fresh);
@@ -246,10 +289,10 @@ final class LogComponents {
         tail.clear(logStart + 1);
         reader.invalidateCache();
         writer.resetTo(logStart);
-        messages.reset(arrived.file().queues(), arrived.taken());
         for (Segment segment : old) {
             segment.delete();
         }
+        snapshots.onNewestIndexed();
         disk.sync();
         for (Segment segment : old) {
             disk.delete(SegmentSummary.fileName(segment));

@@ -97,6 +97,11 @@ final class LogWriter {
         }
         // Small fsyncs are slower in a sparse segment, and would take long to fill it. Its unused rest costs no space.
         boolean rollEarly = active.hasHoles && !active.isEmpty() && parts.preallocation.hasFilledSegmentFor(bytes);
+        // Each snapshot rewrites the runs of the active segment, and those of a topic can be many times its size.
+        rollEarly |= active.hasRuns()
+                && active.runs().diskBytes() > active.capacity / 2
+                && parts.preallocation.bytes() > bytes
+                && !parts.preallocation.lowOnSpace();
         long remaining = rollEarly ? 0 : active.remaining();
         Map<Segment, List<Entry>> assignments =
                 bytes <= remaining ? Map.of(active, entries) : assignSegments(entries, remaining);

@@ -2,40 +2,56 @@ package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.wire.WireWriter;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The locations of message bodies, by queue uid and id: an entry and slot, or a record of a {@link CompactedFile}. It
  * also tracks which bodies are still needed. The Raft thread calls the three public methods, in the order in which it
- * applies entries. Any thread may look up messages.
+ * applies entries. Any thread may look up messages. All other changes hold {@link SnapshotStore#publishing}.
+ *
+ * <p>Each snapshot moves the newest locations from the heap to a {@link RunTable}. From then on, each readable message is
+ * assigned to exactly one file, even if a crash has left it in two, and counts among that file's live messages.
  */
 public final class MessageIndex {
+    /** The memory of a file, without the marks of its runs. */
+    private static final int FILE_OVERHEAD = 1_280;
+
     /**
-     * The maximum number of messages released per lock acquisition, because the Raft thread may be waiting for the
-     * queue's lock.
+     * The location of a body.
+     *
+     * @param file null for an entry since the last snapshot
      */
-    private static final int RELEASE_BATCH_SIZE = 1 << 16;
+    record Place(@Nullable Segment file, RunList.Location location) {
+        boolean isInLog() {
+            return file == null || !file.compacted;
+        }
+    }
 
     private final SegmentList segments;
-    private final CompactedFiles compacted;
+    private final QueueBodies.Account account = new QueueBodies.Account();
+
+    /** The files that have a {@link RunTable}, by {@link #numberOf}. */
+    private final Map<Long, Segment> files = new ConcurrentHashMap<>();
+
+    private volatile long filesMemory;
     private final Map<Long, QueueBodies> queues = new ConcurrentHashMap<>();
     /** Confined to the Raft thread. */
     private @Nullable Segment lastStoredIn;
 
-    MessageIndex(SegmentList segments, CompactedFiles compacted) {
+    MessageIndex(SegmentList segments) {
         this.segments = segments;
-        this.compacted = compacted;
     }
 
     /**
@@ -43,7 +59,7 @@ public final class MessageIndex {
      * {@code firstSlot}. Several queues may have a message in the same slot, and each counts as one in its segment.
      */
     public void stored(long queueUid, long firstId, int count, long raftIndex, int firstSlot) {
-        queues.computeIfAbsent(queueUid, uid -> new QueueBodies(uid, 0, 0, 0))
+        queues.computeIfAbsent(queueUid, uid -> new QueueBodies(uid, 0, 0, 0, account))
                 .add(firstId, count, raftIndex, firstSlot);
         Segment segment = lastStoredIn;
         if (segment == null || raftIndex < segment.firstIndex() || raftIndex > segment.lastIndex()) {
@@ -75,7 +91,7 @@ public final class MessageIndex {
     }
 
     /** Returns the queues, in the order of their uids. */
-    List<QueueBodies> queues() {
+    private List<QueueBodies> queues() {
         List<QueueBodies> sorted = new ArrayList<>(queues.values());
         sorted.sort(Comparator.comparingLong(queue -> queue.uid));
         return sorted;
@@ -90,59 +106,129 @@ public final class MessageIndex {
      * Resets the index to the queues of a snapshot.
      *
      * @param taken removed messages that are readable too, in the order of their ids
+     * @param holders the files with their messages. If several have a message, it is read from the last
      */
-    void reset(List<LiveQueue> live, List<MessageRange> taken) {
+    void reset(List<LiveQueue> live, List<MessageRange> taken, List<Segment> holders) throws IOException {
         Map<Long, Long> floors = new HashMap<>();
         taken.forEach(range -> floors.putIfAbsent(range.queueUid(), range.firstId()));
         Map<Long, QueueBodies> restored = new HashMap<>();
         for (LiveQueue queue : live) {
             long floor = floors.getOrDefault(queue.uid(), queue.head());
-            restored.put(queue.uid(), new QueueBodies(queue.uid(), floor, queue.head(), queue.next()));
+            restored.put(queue.uid(), new QueueBodies(queue.uid(), floor, queue.head(), queue.next(), account));
         }
+        for (Segment file : holders) {
+            assign(file, restored);
+        }
+        queues.values().forEach(QueueBodies::discard);
         queues.putAll(restored);
         queues.keySet().retainAll(restored.keySet());
+        countFiles();
     }
 
-    /** Reads stored runs: the number of queues, then uid and runs of each. Skips deleted queues. */
-    void restoreRuns(ByteBuffer in) {
-        long count = RunList.varint(in);
-        for (long i = 0; i < count; i++) {
-            long uid = in.getLong();
-            QueueBodies queue = queues.get(uid);
+    private static long numberOf(Segment file) {
+        return 2 * file.sequence + (file.compacted ? 1 : 0);
+    }
+
+    /** Returns the {@link RunTable} of a segment's entries up to this one. Only one queue's runs are in memory at a time. */
+    EncodedState encodeRuns(Segment segment, long lastEntry) {
+        return sink -> WireWriter.writeChunked(out -> writeRuns(out, segment, lastEntry), sink);
+    }
+
+    private void writeRuns(WireWriter out, Segment segment, long lastEntry) {
+        // Only the last of a queue's files can be a segment without a summary.
+        Predicate<QueueBodies> hasStored = queue -> queue.lastFile() == numberOf(segment);
+        List<QueueBodies> present = queues();
+        present.removeIf(queue -> !hasStored.test(queue) && !queue.hasUnstored(segment.firstIndex(), lastEntry));
+        out.putVarint(present.size());
+        for (QueueBodies queue : present) {
+            RunList runs = new RunList();
+            if (hasStored.test(queue)) {
+                for (MessageRange range : queue.readableWithin(0, Long.MAX_VALUE)) {
+                    segment.runs().forEach(queue.uid, range.firstId(), range.end(), runs::add);
+                }
+            }
+            queue.copyUnstored(segment.firstIndex(), lastEntry, runs);
+            runs.write(out.putLong(queue.uid));
+        }
+    }
+
+    /** Switches to the durable result of {@link #encodeRuns}. Concurrent readers find each message at every step. */
+    void onRunsStored(Segment segment, RunTable table, long lastEntry) throws IOException {
+        segment.replaceRuns(table);
+        assign(segment);
+        queues.values().forEach(queue -> queue.dropUnstored(lastEntry));
+    }
+
+    /** Makes a durable file the source of all its readable messages. */
+    void assign(Segment file) throws IOException {
+        assign(file, queues);
+        countFiles();
+    }
+
+    private void assign(Segment file, Map<Long, QueueBodies> owners) throws IOException {
+        files.put(numberOf(file), file);
+        file.runs().forEachRange(stored -> {
+            QueueBodies queue = owners.get(stored.queueUid());
             if (queue == null) {
-                new RunList().read(in, Long.MAX_VALUE);
-            } else {
-                queue.restore(in);
+                return;
             }
-        }
-        if (in.hasRemaining()) {
-            throw new IllegalArgumentException(in.remaining() + " bytes behind the runs");
+            if (!file.compacted && stored.end() > queue.next()) { // new messages could not follow them
+                throw new IllegalArgumentException("runs of queue " + queue.uid + " behind its last message");
+            }
+            for (MessageRange range : queue.readableWithin(stored.firstId(), stored.end())) {
+                file.countLive(range.count());
+                subtract(queue.assign(range, numberOf(file)));
+            }
+        });
+    }
+
+    private void subtract(List<Extents.Extent> extents) {
+        for (Extents.Extent extent : extents) {
+            Objects.requireNonNull(files.get(extent.file())).countLive(extent.from() - extent.to());
         }
     }
 
-    /** Throws if restored runs go beyond the snapshot, because new messages could not follow them. */
-    void requireRunsWithin(List<LiveQueue> live, long lastEntry) {
-        for (LiveQueue queue : live) {
-            QueueBodies bodies = queues.get(queue.uid());
-            if (bodies != null && !bodies.liesWithin(lastEntry)) {
-                throw new IllegalArgumentException("runs of queue " + queue.uid() + " behind its last message");
-            }
-        }
+    /** Forgets deleted files, and updates the memory of the others. */
+    private void countFiles() {
+        files.values().removeIf(Segment::isClosed);
+        filesMemory = files.values().stream()
+                .mapToLong(file -> FILE_OVERHEAD + file.runs().memoryBytes())
+                .sum();
     }
 
-    /** Writes the runs of these entries, for {@link #restoreRuns}. */
-    void writeRuns(WireWriter out, long fromEntry, long toEntry) {
-        WireWriter runs = new WireWriter(1024);
-        int count = 0;
-        for (QueueBodies queue : queues()) {
-            long[] ids = queue.idsWithin(fromEntry, toEntry);
-            if (ids[0] < ids[1]) {
-                runs.putLong(queue.uid);
-                queue.copy(ids[0], ids[1]).write(runs);
-                count++;
+    /**
+     * Returns the location of a readable message, or null if it has none.
+     *
+     * @param mayBlock if false, null is also returned in place of a read from the disk
+     */
+    @Nullable
+    Place locate(QueueBodies queue, long id, boolean mayBlock) {
+        RunList.Location location = queue.locateUnstored(id);
+        if (location != null) {
+            return new Place(null, location);
+        }
+        QueueBodies.StoredGroup found = queue.lastFound;
+        if (found == null || !found.runs().contains(id) || found.file().liveMessages() == 0) {
+            found = find(queue, id, mayBlock);
+            queue.lastFound = found;
+        }
+        return found == null ? null : new Place(found.file(), found.runs().locate(id));
+    }
+
+    /** Repeats the lookup for as long as a snapshot or a compaction replaces the table meanwhile. */
+    private QueueBodies.@Nullable StoredGroup find(QueueBodies queue, long id, boolean mayBlock) {
+        while (true) {
+            long number = queue.fileOf(id);
+            Segment file = files.get(number);
+            RunTable table = file == null ? null : file.runs();
+            RunGroup runs = table == null ? null : table.find(queue.uid, id, mayBlock);
+            if (file != null && runs != null) {
+                return new QueueBodies.StoredGroup(file, runs);
+            }
+            if (!mayBlock || (number == queue.fileOf(id) && (file == null || file.runs() == table))) {
+                return null;
             }
         }
-        out.putVarint(count).putBytes(runs.toByteArray());
     }
 
     /** Returns the current queues, including empty ones, with their waiting messages. */
@@ -185,8 +271,7 @@ public final class MessageIndex {
 
     /**
      * Releases the messages that were removed before the snapshot seen by the previous call, except those in
-     * {@code read}, and subtracts them from their files' live counts. The cost is proportional to the number of
-     * released messages.
+     * {@code read}, and subtracts them from their files' live counts. It reads no file.
      *
      * @param immediately whether to also release messages that were removed before the newest snapshot
      */
@@ -195,67 +280,14 @@ public final class MessageIndex {
         for (QueueBodies queue : List.copyOf(queues.values())) {
             List<MessageRange> wanted = MessageRange.merged(byQueue.getOrDefault(queue.uid, List.of()));
             for (MessageRange range : queue.release(wanted, immediately)) {
-                for (long from = range.firstId(); from < range.end(); from += RELEASE_BATCH_SIZE) {
-                    countWithin(
-                            queue, from, Math.min(range.end(), from + RELEASE_BATCH_SIZE), Segment::releaseMessages);
-                }
-                for (CompactedFile file : compacted.all()) {
-                    file.segment.releaseMessages(file.count(queue.uid, range.firstId(), range.end()));
-                }
+                subtract(queue.assign(range, Extents.NONE));
             }
-            if (queue.dropReleased()) {
+            if (queue.isGone()) {
                 queues.remove(queue.uid);
+                queue.discard();
             }
         }
-    }
-
-    /** Calls {@code counter} with each segment that holds some of these messages, and their count. */
-    private void countWithin(QueueBodies queue, long from, long to, ObjLongConsumer<Segment> counter) {
-        @Nullable Segment[] segment = new Segment[1];
-        long[] count = new long[1];
-        queue.forEachRun(from, to, (firstId, n, entry, slot) -> {
-            Segment current = segment[0];
-            if (current == null || entry < current.firstIndex() || entry > current.lastIndex()) {
-                if (current != null) {
-                    counter.accept(current, count[0]);
-                }
-                segment[0] = segments.containing(entry);
-                count[0] = 0;
-            }
-            count[0] += n;
-        });
-        Segment last = segment[0];
-        if (last != null) {
-            counter.accept(last, count[0]);
-        }
-    }
-
-    /** Counts the readable messages of each file. Call it after recovery. */
-    void countReadable() {
-        Map<Segment, Long> readable = new HashMap<>();
-        for (QueueBodies queue : queues.values()) {
-            countWithin(
-                    queue, queue.floor(), queue.next(), (segment, count) -> readable.merge(segment, count, Long::sum));
-        }
-        for (Segment segment : segments.all()) {
-            long liveCount = readable.getOrDefault(segment, 0L);
-            if (!segment.isSummarized()) {
-                segment.countMessages(liveCount - segment.messages());
-            }
-            segment.releaseMessages(segment.messages() - liveCount);
-        }
-        for (CompactedFile file : compacted.all()) {
-            file.segment.releaseMessages(file.segment.messages() - readable(file));
-        }
-    }
-
-    private long readable(CompactedFile file) {
-        long count = 0;
-        for (long uid : file.runs().keySet()) {
-            QueueBodies queue = queues.get(uid);
-            count += queue == null ? 0 : file.count(uid, queue.floor(), queue.next());
-        }
-        return count;
+        countFiles();
     }
 
     /** Whether any of these messages is retained only because it is being read. */
@@ -266,37 +298,14 @@ public final class MessageIndex {
 
     /** Returns the number of waiting messages of a restored queue whose bodies are missing. */
     long missing(LiveQueue live) {
-        QueueBodies queue = queues.get(live.uid());
-        RunList inEntries = queue == null ? new RunList() : queue.copy(live.head(), live.next());
-        return gaps(live.uid(), inEntries, live.head(), live.next()).count();
-    }
-
-    private IdGaps gaps(long uid, RunList inEntries, long fromId, long toId) {
-        IdGaps gaps = new IdGaps(fromId, toId);
-        gaps.markFound(inEntries);
-        for (CompactedFile file : compacted.all()) {
-            RunList runs = file.runs().get(uid);
-            if (runs != null) {
-                gaps.markFound(runs);
-            }
-        }
-        return gaps;
+        MessageRange waiting = new MessageRange(live.uid(), live.head(), live.next() - live.head());
+        return waiting.count()
+                - readable(waiting).stream().mapToLong(MessageRange::count).sum();
     }
 
     private List<MessageRange> readable(MessageRange wanted) {
         QueueBodies queue = queues.get(wanted.queueUid());
-        if (queue == null) {
-            return List.of();
-        }
-        long from = Math.max(wanted.firstId(), queue.floor());
-        long to = Math.min(wanted.end(), queue.next());
-        RunList present = new RunList();
-        queue.copy(from, to).forEach(from, to, (firstId, count, entry, slot) -> {
-            if (segments.containing(entry) != null) {
-                present.add(firstId, count, entry, slot);
-            }
-        });
-        return gaps(wanted.queueUid(), present, from, to).between(wanted.queueUid(), from, to);
+        return queue == null ? List.of() : queue.locatedWithin(Math.max(wanted.firstId(), queue.floor()), wanted.end());
     }
 
     boolean contains(MessageRange wanted) {
@@ -341,12 +350,18 @@ public final class MessageIndex {
         return removed > 0 && removed >= readable / 8;
     }
 
+    /** Returns the log segment of a message, or null if it is in none. */
     private @Nullable Segment segmentOf(QueueBodies queue, long id) {
-        RunList.Location location = queue.locate(id);
-        return location == null ? null : segments.containing(location.entry());
+        RunList.Location location = queue.locateUnstored(id);
+        Segment file = location == null ? files.get(queue.fileOf(id)) : segments.containing(location.entry());
+        return file == null || file.compacted ? null : file;
     }
 
     long memoryBytes() {
-        return queues.values().stream().mapToLong(QueueBodies::memoryBytes).sum();
+        return filesMemory + account.other.get() + unstoredBytes();
+    }
+
+    long unstoredBytes() {
+        return account.unstored.get();
     }
 }

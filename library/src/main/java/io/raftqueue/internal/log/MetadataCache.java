@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds what makes reads small and can be rebuilt from the files: the {@link SparseIndex} of sealed files, and the
- * numbers of {@link BlockChecksums}. Evicts what was least recently used. Thread-safe.
+ * Holds the parts of the log's indexes that are in use: blocks of {@link RunTable}s, the {@link SparseIndex} of sealed
+ * files, and the numbers of {@link BlockChecksums}. Evicts what was least recently used. Thread-safe.
  *
  * <p>Each file has one number, called a cell, for every {@value #CELL_BYTES} bytes. A cell is 0 while it is unknown.
  * Addressing cells by file position avoids any overhead per record.
@@ -26,15 +26,15 @@ final class MetadataCache {
     private static final long SPARSE_INDEX = -1;
 
     /** Java 17 keeps the class whose generated methods it linked last, which would pin a redeployed application. */
-    private record Key(String file, long page) {
+    private record Key(Object owner, long page) {
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof Key that && page == that.page && file.equals(that.file);
+            return other instanceof Key that && page == that.page && owner.equals(that.owner);
         }
 
         @Override
         public int hashCode() {
-            return 8191 * file.hashCode() + Long.hashCode(page);
+            return 8191 * owner.hashCode() + Long.hashCode(page);
         }
     }
 
@@ -60,6 +60,14 @@ final class MetadataCache {
 
     synchronized void putIndex(Segment segment, SparseIndex index) {
         put(segment, new Key(segment.name, SPARSE_INDEX), index);
+    }
+
+    synchronized RunTable.@Nullable Block block(RunTable table, int number) {
+        return (RunTable.Block) items.get(new Key(table, number));
+    }
+
+    synchronized void putBlock(RunTable table, int number, RunTable.Block block) {
+        put(new Key(table, number), block);
     }
 
     synchronized int[] cells(Segment segment, long first, int count) {
@@ -98,6 +106,11 @@ final class MetadataCache {
     @GuardedBy("this")
     private void put(Segment segment, Key key, Object item) {
         segment.forgetOnDelete(this);
+        put(key, item);
+    }
+
+    @GuardedBy("this")
+    private void put(Key key, Object item) {
         bytes += memory(item) - memory(items.put(key, item));
         for (Iterator<Object> oldest = items.values().iterator(); bytes > maxBytes && items.size() > 1; ) {
             bytes -= memory(oldest.next());
@@ -112,7 +125,16 @@ final class MetadataCache {
         }
     }
 
+    synchronized void forget(RunTable table, int blocks) {
+        for (int block = 0; block < blocks; block++) {
+            bytes -= memory(items.remove(new Key(table, block)));
+        }
+    }
+
     private static long memory(@Nullable Object item) {
+        if (item instanceof RunTable.Block block) {
+            return OVERHEAD + block.memoryBytes();
+        }
         return item instanceof SparseIndex index ? OVERHEAD + index.memoryBytes() : item == null ? 0 : PAGE_MEMORY;
     }
 }

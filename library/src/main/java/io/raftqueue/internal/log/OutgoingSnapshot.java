@@ -5,7 +5,6 @@ import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -23,6 +22,11 @@ import org.jspecify.annotations.Nullable;
 public final class OutgoingSnapshot implements AutoCloseable {
     /** The initial buffer size, enough for most transfers of a short backlog. */
     private static final int INITIAL_BUFFER_BYTES = 16 << 10;
+
+    /** A receiver goes back only a few chunks, or to the start. So only the recent positions are kept, this far apart. */
+    private static final int POSITION_SPACING = 256 << 10;
+
+    private static final int MAX_POSITIONS = 512;
 
     /** The position of a frame: its first message and the number of preceding messages. */
     private record FramePosition(int range, long nextId, long messages) {}
@@ -46,6 +50,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private long frameStart;
+
+    @GuardedBy("this")
+    private FramePosition nextFrame = new FramePosition(0, 0, 0);
 
     @GuardedBy("this")
     private boolean last;
@@ -136,9 +143,19 @@ public final class OutgoingSnapshot implements AutoCloseable {
                 break;
             } else {
                 frameStart += frame.length;
-                buildFrame(Objects.requireNonNull(
-                        framePositions.get(frameStart), "a frame's end is the next one's beginning"));
+                rememberPosition();
+                buildFrame(nextFrame);
             }
+        }
+    }
+
+    @GuardedBy("this")
+    private void rememberPosition() {
+        if (framePositions.isEmpty() || frameStart - framePositions.lastKey() >= POSITION_SPACING) {
+            framePositions.put(frameStart, nextFrame);
+        }
+        if (framePositions.size() > MAX_POSITIONS) {
+            framePositions.pollFirstEntry();
         }
     }
 
@@ -150,7 +167,6 @@ public final class OutgoingSnapshot implements AutoCloseable {
         TransferFormat.Opening begun = TransferFormat.opening(started);
         ranges = started.messages();
         moveToTail(begun);
-        framePositions.put(frameStart + frame.length, new FramePosition(0, firstIdOf(0), 0));
         opening = begun;
         return begun;
     }
@@ -176,6 +192,8 @@ public final class OutgoingSnapshot implements AutoCloseable {
     /** Makes the part of the first frame that follows the state the current frame. */
     @GuardedBy("this")
     private void moveToTail(TransferFormat.Opening begun) {
+        framePositions.clear();
+        nextFrame = new FramePosition(0, firstIdOf(0), 0);
         frame = begun.tail();
         frameStart = (long) begun.head().length + file.stateInFile().size();
         last = false;
@@ -220,10 +238,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
         long id = position.nextId() + count;
         frame = TransferFormat.frame(TransferFormat.MESSAGES, record);
         long messages = position.messages() + count;
-        FramePosition next = id == range.end()
+        nextFrame = id == range.end()
                 ? new FramePosition(position.range() + 1, firstIdOf(position.range() + 1), messages)
                 : new FramePosition(position.range(), id, messages);
-        framePositions.put(frameStart + frame.length, next);
     }
 
     @Override

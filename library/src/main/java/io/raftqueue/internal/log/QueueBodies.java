@@ -2,9 +2,9 @@ package io.raftqueue.internal.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,15 +16,44 @@ import org.jspecify.annotations.Nullable;
  *
  * After an installed snapshot, only those removed messages are readable that came with it. Released messages stay
  * pinned while they are being read.
+ *
+ * <p>The locations since the last snapshot are in memory. For each older readable message, the {@link Extents} name the
+ * file whose {@link RunTable} has it.
  */
 final class QueueBodies {
+    /** The memory of a queue without its locations, including its records in the index and in the newest snapshot. */
+    private static final int OVERHEAD = 360;
+
+    /** The memory of {@link Unstored} without its packed runs. */
+    private static final int UNSTORED_OVERHEAD = 336;
+
+    /** The memory of all queues. */
+    static final class Account {
+        /** The packed runs that the next snapshot moves to disk. */
+        final AtomicLong unstored = new AtomicLong();
+
+        final AtomicLong other = new AtomicLong();
+    }
+
+    /** A group of runs in a file. It is never changed. */
+    record StoredGroup(Segment file, RunGroup runs) {}
+
+    /** The locations that are in no file yet. */
+    private record Unstored(long firstId, RunList runs, RunGroup lastFound) {}
+
     final long uid;
 
-    @GuardedBy("this")
-    private final RunList runs = new RunList();
+    /** The result of the last lookup in a file. The next message is usually in the same group. */
+    volatile @Nullable StoredGroup lastFound;
+
+    private final Account account;
 
     @GuardedBy("this")
-    private final RunGroup lastFound = new RunGroup();
+    private @Nullable Unstored unstored;
+
+    @GuardedBy("this")
+    private final Extents extents = new Extents();
+
     /** The first id of the queue that this log ever held. */
     @GuardedBy("this")
     private long begin;
@@ -50,17 +79,23 @@ final class QueueBodies {
     @GuardedBy("this")
     private boolean dropped;
 
-    QueueBodies(long uid, long floor, long head, long next) {
+    QueueBodies(long uid, long floor, long head, long next, Account account) {
         this.uid = uid;
+        this.account = account;
         this.begin = head;
         this.head = head;
         this.next = next;
         this.floor = floor;
         this.pendingFloor = floor;
         this.headInSnapshot = head;
+        account.other.addAndGet(OVERHEAD);
     }
 
     synchronized void add(long firstId, int count, long entry, int slot) {
+        if (firstId < next) {
+            throw new IllegalArgumentException(
+                    "message " + firstId + " of queue " + uid + " cannot follow message " + (next - 1));
+        }
         if (next == 0) { // a new queue, whose first id need not be 1
             begin = firstId;
             head = firstId;
@@ -68,8 +103,31 @@ final class QueueBodies {
             pendingFloor = firstId;
             headInSnapshot = firstId;
         }
-        runs.add(firstId, count, entry, slot);
+        Unstored newest = unstored;
+        if (newest == null) {
+            newest = new Unstored(firstId, new RunList(), new RunGroup());
+            replaceUnstored(newest);
+        }
+        long before = newest.runs.memoryBytes();
+        newest.runs.add(firstId, count, entry, slot);
+        if (newest.runs.memoryBytes() != before) {
+            account.unstored.addAndGet(newest.runs.memoryBytes() - before);
+        }
         next = firstId + count;
+    }
+
+    @GuardedBy("this")
+    private void replaceUnstored(@Nullable Unstored replacement) {
+        count(unstored, -1);
+        count(replacement, 1);
+        unstored = replacement;
+    }
+
+    private void count(@Nullable Unstored locations, int sign) {
+        if (locations != null) {
+            account.other.addAndGet((long) sign * UNSTORED_OVERHEAD);
+            account.unstored.addAndGet(sign * locations.runs.memoryBytes());
+        }
     }
 
     /** Records that these messages left the queue. They were the oldest, because bodies are released in id order. */
@@ -99,15 +157,6 @@ final class QueueBodies {
         return floor;
     }
 
-    synchronized void restore(ByteBuffer in) {
-        runs.read(in, floor);
-    }
-
-    /** Whether all runs end at or before the last message and {@code lastEntry}. */
-    synchronized boolean liesWithin(long lastEntry) {
-        return runs.isEmpty() || (runs.nextId() <= next && runs.lastEntry() <= lastEntry);
-    }
-
     synchronized void onHeadPublished(long newHead) {
         headInSnapshot = Math.max(headInSnapshot, newHead);
     }
@@ -127,7 +176,7 @@ final class QueueBodies {
 
     /**
      * Releases and returns the messages that were removed before the snapshot seen by the previous call, except those
-     * in {@code read}. {@link #forEachRun} finds them until {@link #dropReleased} is called.
+     * in {@code read}. The caller removes them from their files with {@link #assign}.
      *
      * @param read messages of this queue that are being read, ascending
      * @param immediately whether to also release messages that were removed before the newest snapshot
@@ -147,15 +196,15 @@ final class QueueBodies {
         return released;
     }
 
-    /** Visits the runs with ids in {@code from <= id < to}, including released ones. */
-    synchronized void forEachRun(long from, long to, RunList.Visitor visitor) {
-        runs.forEach(from, to, visitor);
+    /** Whether nothing is left of a deleted queue. */
+    synchronized boolean isGone() {
+        return dropped && pendingFloor == Long.MAX_VALUE && floor >= next && pinned.isEmpty();
     }
 
-    /** Drops the locations of released messages. Returns whether nothing is left of the queue. */
-    synchronized boolean dropReleased() {
-        runs.dropBefore(pinned.isEmpty() ? floor : pinned.get(0).firstId());
-        return dropped && pendingFloor == Long.MAX_VALUE && floor >= next && pinned.isEmpty();
+    /** Removes this queue from the account. */
+    synchronized void discard() {
+        count(unstored, -1);
+        account.other.addAndGet(-OVERHEAD - extents.memoryBytes());
     }
 
     /** Whether any of these messages is retained only because it is being read. */
@@ -173,34 +222,75 @@ final class QueueBodies {
                 && (id >= floor || pinned.stream().anyMatch(range -> id >= range.firstId() && id < range.end()));
     }
 
-    synchronized RunList.@Nullable Location locate(long id) {
-        return isReadable(id) ? runs.find(id, lastFound) : null;
-    }
-
-    /** Returns the first id of the readable messages in these entries, and the id after their last. */
-    synchronized long[] idsWithin(long fromEntry, long toEntry) {
-        if (runs.isEmpty() || floor >= next) {
-            return new long[] {0, 0};
-        }
-        long first = Math.max(floor, runs.firstIdFrom(fromEntry));
-        return new long[] {first, Math.max(first, runs.firstIdFrom(toEntry + 1))};
-    }
-
-    synchronized RunList readableWithin(long fromEntry, long toEntry) {
-        return runs.isEmpty() ? new RunList() : copy(runs.firstIdFrom(fromEntry), runs.firstIdFrom(toEntry + 1));
-    }
-
-    /** Returns the runs of readable messages with ids in {@code from <= id < to}. */
-    synchronized RunList copy(long fromId, long toId) {
-        RunList copy = new RunList();
+    /** Returns the readable messages with {@code from <= id < to}, in order. */
+    synchronized List<MessageRange> readableWithin(long from, long to) {
+        List<MessageRange> found = new ArrayList<>(1);
         for (MessageRange range : pinned) {
-            runs.forEach(Math.max(range.firstId(), fromId), Math.min(range.end(), toId), copy::add);
+            addRange(Math.max(from, range.firstId()), Math.min(to, range.end()), found);
         }
-        runs.forEach(Math.max(floor, fromId), toId, copy::add);
-        return copy;
+        addRange(Math.max(from, floor), Math.min(to, next), found);
+        return found;
     }
 
-    synchronized long memoryBytes() {
-        return runs.memoryBytes();
+    /** Returns the messages with {@code from <= id < to} whose locations are known, in order. */
+    synchronized List<MessageRange> locatedWithin(long from, long to) {
+        List<MessageRange> found = new ArrayList<>();
+        extents.within(from, to).forEach(extent -> addRange(extent.from(), extent.to(), found));
+        if (unstored != null) {
+            addRange(Math.max(from, unstored.firstId), Math.min(to, next), found);
+        }
+        return MessageRange.merged(found);
+    }
+
+    private void addRange(long from, long to, List<MessageRange> ranges) {
+        if (from < to) {
+            ranges.add(new MessageRange(uid, from, to - from));
+        }
+    }
+
+    /** See {@link Extents#put}. */
+    synchronized List<Extents.Extent> assign(MessageRange messages, long file) {
+        long before = extents.memoryBytes();
+        List<Extents.Extent> previous = extents.put(messages.firstId(), messages.end(), file);
+        account.other.addAndGet(extents.memoryBytes() - before);
+        lastFound = null;
+        return previous;
+    }
+
+    synchronized long fileOf(long id) {
+        return extents.fileOf(id);
+    }
+
+    synchronized long lastFile() {
+        return extents.lastFile();
+    }
+
+    /** Returns the location of a message if it is in memory. */
+    synchronized RunList.@Nullable Location locateUnstored(long id) {
+        return unstored == null || id < unstored.firstId ? null : unstored.runs.find(id, unstored.lastFound);
+    }
+
+    /** Whether locations in the entries {@code from <= entry <= to} are in memory. */
+    synchronized boolean hasUnstored(long from, long to) {
+        return unstored != null && unstored.runs.firstIdFrom(from) < unstored.runs.firstIdFrom(to + 1);
+    }
+
+    /** Appends the locations in memory of the entries {@code from <= entry <= to}, unless the list has them. */
+    synchronized void copyUnstored(long from, long to, RunList target) {
+        if (unstored != null) {
+            RunList runs = unstored.runs;
+            runs.forEach(Math.max(target.nextId(), runs.firstIdFrom(from)), runs.firstIdFrom(to + 1), target::add);
+        }
+    }
+
+    /** Frees the locations up to this entry, which are in files now. */
+    synchronized void dropUnstored(long lastEntry) {
+        Unstored old = unstored;
+        long firstId = old == null ? 0 : old.runs.firstIdFrom(lastEntry + 1);
+        if (old != null && firstId > old.firstId) {
+            RunList rest = new RunList();
+            old.runs.forEach(firstId, next, rest::add);
+            replaceUnstored(rest.isEmpty() ? null : new Unstored(firstId, rest, new RunGroup()));
+        }
     }
 }

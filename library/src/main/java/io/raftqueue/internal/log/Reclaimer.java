@@ -1,14 +1,16 @@
 package io.raftqueue.internal.log;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Reclaims disk space. A file is deleted when Raft does not need it and it has no live message. A message is live if it
@@ -17,6 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>{@link Segment#liveMessages()} counts a file's live messages, but their size is known only after reading them.
  * Each file is therefore read once, and again when its live count has halved or its age has doubled.
+ *
+ * <p>All work holds {@link SnapshotStore#publishing}, which guards the fields that are not thread-safe.
  */
 final class Reclaimer {
     /** A file is compacted if its live messages fill at most a quarter of it. */
@@ -24,11 +28,23 @@ final class Reclaimer {
     /** The number of similarly sized compacted files that are merged, to keep the file count low. */
     private static final int MERGE_FACTOR = 8;
 
+    /** The files of a merge are open together. */
+    private static final int MAX_MERGED_FILES = 16;
+
     /** Space is low when fewer segments than this fit on the disk: a fast producer can fill them between two runs. */
     private static final int LOW_SPACE_SEGMENTS = 16;
 
     private static final long MIN_MERGE_BYTES = 64 << 10;
     private static final long MAX_MERGE_BYTES = 4 << 20;
+
+    /** Each queue in each file takes heap, so files of many queues are merged up to this size. */
+    private static final long MAX_SCATTERED_MERGE_BYTES = 16 << 20;
+
+    /** The bytes of messages that one step reads, because other work waits for the same thread. */
+    private static final long STEP_BYTES = 16 << 20;
+
+    /** The same for segments of which no message was released. Most of them are a backlog, and examined in vain. */
+    private static final long SPECULATIVE_BYTES = 8 << 20;
 
     /** The last examination of a file that had too many live messages to compact. */
     private record Examination(long liveMessages, long firstRun, long nextRun) {}
@@ -36,14 +52,22 @@ final class Reclaimer {
     private final LogComponents parts;
     private final Set<OutgoingSnapshot> transfers = ConcurrentHashMap.newKeySet();
 
-    @GuardedBy("parts.snapshots.publishing")
     private final Map<Segment, Examination> examined = new HashMap<>();
 
-    @GuardedBy("parts.snapshots.publishing")
     private long run;
     /** The segments that the next run deletes. By then no reader uses entries before the start of the log. */
-    @GuardedBy("parts.snapshots.publishing")
     private List<Segment> toDelete = List.of();
+
+    /** The segments that were emptied after the last run. They wait for one more, so that a whole interval passes. */
+    private final Set<Segment> emptied = new LinkedHashSet<>();
+
+    /** The first entry without a summary at the last run. */
+    private long summarizedBefore;
+
+    /** The same at the run before. Later segments still count the messages that were consumed at once as live. */
+    private long settledBefore;
+
+    private volatile boolean behind;
 
     /** A member may lack the entries from this index on. */
     private volatile long retainedFrom = Long.MAX_VALUE;
@@ -72,26 +96,70 @@ final class Reclaimer {
 
     /** @param unread messages that callers took and have not read yet */
     void run(Set<MessageRange> unread) {
+        locked(() -> releaseAndDelete(unread));
+    }
+
+    /** Whether the last step left files to compact or to index. */
+    boolean isBehind() {
+        return behind;
+    }
+
+    /** Takes another step, but releases no messages and deletes no segments, because their grace periods count runs. */
+    void catchUp() {
+        locked(() -> step(0));
+    }
+
+    /** Writes {@link BodyOffsets} for one step, including those of the newest sealed segments. */
+    void writeOffsets() {
+        locked(() -> writeOffsets(Long.MAX_VALUE));
+    }
+
+    private void writeOffsets(long beforeEntry) throws IOException {
+        if (!isLowOnSpace(freeSpace()) && parts.offsets.writeMissing(beforeEntry)) {
+            behind = true;
+        }
+    }
+
+    private void releaseAndDelete(Set<MessageRange> unread) throws IOException {
+        run++;
+        delete(toDelete);
+        toDelete = List.of();
+        pruneIndexes();
+        abortPinningTransfers();
+        List<MessageRange> read = new ArrayList<>(unread);
+        transfers.forEach(transfer -> read.addAll(transfer.pinnedMessages()));
+        parts.messages.release(read, isLowOnSpace(freeSpace()) && allHaveSnapshot());
+        settledBefore = summarizedBefore;
+        summarizedBefore = parts.snapshots.newest().runsFrom();
+        try {
+            step(SPECULATIVE_BYTES);
+        } finally { // also on a full disk, which needs the space most
+            toDelete = List.copyOf(emptied);
+            emptied.clear();
+        }
+        examined.keySet().removeIf(Segment::isClosed);
+        closeIdle();
+        parts.writer.storeCommitted();
+        parts.reserve.replenish();
+    }
+
+    private void step(long speculativeBytes) throws IOException {
+        behind = false;
+        List<Segment> candidates = candidates();
+        candidates.removeAll(new HashSet<>(toDelete));
+        removeDead(candidates);
+        behind = compact(candidates, speculativeBytes);
+        removeDead(candidates);
+        if (!behind) {
+            writeOffsets(settledBefore);
+        }
+    }
+
+    private void locked(DiskReserve.WriteAction action) {
         parts.snapshots.publishing.lock();
         try {
             parts.gate.check();
-            run++;
-            delete(toDelete);
-            toDelete = List.of();
-            pruneIndexes();
-            abortPinningTransfers();
-            List<MessageRange> read = new ArrayList<>(unread);
-            transfers.forEach(transfer -> read.addAll(transfer.pinnedMessages()));
-            parts.messages.release(read, isLowOnSpace(freeSpace()) && allHaveSnapshot());
-            List<Segment> candidates = candidates();
-            List<Segment> dead = findDead(candidates);
-            dead.addAll(compact(candidates));
-            parts.segments.markForDeletion(dead);
-            toDelete = dead;
-            examined.keySet().removeIf(Segment::isClosed);
-            closeIdle();
-            parts.writer.storeCommitted();
-            parts.reserve.replenish();
+            action.write();
         } catch (DiskFullException diskFull) {
             // The files stay as they are, and the next call tries again.
         } catch (IOException e) {
@@ -168,19 +236,18 @@ final class Reclaimer {
         return freeSpace <= 0 ? 0 : Math.min(parts.options.retainedBytes(), (freeSpace + laggingBytes) / 2);
     }
 
-    private List<Segment> findDead(List<Segment> candidates) throws IOException {
-        List<Segment> dead = new ArrayList<>();
-        for (Segment segment : candidates) {
-            if (segment.liveMessages() == 0) {
-                dead.add(segment);
-            }
-        }
+    /** Deletes the compacted files without live messages, and marks such segments for deletion. */
+    private void removeDead(List<Segment> candidates) throws IOException {
+        List<Segment> dead = candidates.stream()
+                .filter(segment -> segment.liveMessages() == 0)
+                .toList();
+        parts.segments.markForDeletion(dead);
+        emptied.addAll(dead);
         for (CompactedFile file : parts.compacted.all()) {
             if (file.segment.liveMessages() == 0) {
                 parts.compacted.remove(file);
             }
         }
-        return dead;
     }
 
     /** Deletes each segment before its summary, so that a missing summary always means corruption. */
@@ -198,42 +265,40 @@ final class Reclaimer {
         }
     }
 
-    @GuardedBy("parts.snapshots.publishing")
-    private List<Segment> compact(List<Segment> candidates) throws IOException {
-        List<Segment> emptied = new ArrayList<>();
-        List<CompactedFile> emptiedFiles = new ArrayList<>();
+    /** Returns whether it stopped at the limit of a step. */
+    private boolean compact(List<Segment> candidates, long speculativeBytes) throws IOException {
         try (Compaction copy = new Compaction(parts)) {
+            List<CompactedFile> copied = new ArrayList<>();
             for (CompactedFile file : parts.compacted.all()) {
-                boolean fullyLive = file.segment.liveMessages() == file.segment.messages();
-                if (!fullyLive && !copy.isFull() && isWorthExamining(file.segment)) {
-                    if (copy.copy(List.of(file), file.segment.end() / COMPACTION_RATIO)) {
-                        emptiedFiles.add(file);
+                if (!isFullyLive(file.segment) && copy.work() < STEP_BYTES && isWorthExamining(file.segment)) {
+                    if (copy.copy(file, file.segment.end() / COMPACTION_RATIO)) {
+                        copied.add(file);
                     } else {
                         recordExamination(file.segment);
                     }
                 }
             }
             for (Segment segment : candidates) {
-                if (segment.liveMessages() > 0 && !copy.isFull() && isWorthExamining(segment)) {
-                    if (copy.copy(segment, segment.capacity / COMPACTION_RATIO)) {
-                        emptied.add(segment);
-                    } else {
-                        recordExamination(segment);
-                    }
+                long limit = isFullyLive(segment) ? speculativeBytes : STEP_BYTES;
+                if (segment.liveMessages() > 0
+                        && copy.work() < limit
+                        && isWorthExamining(segment)
+                        && !copy.copy(segment, segment.capacity / COMPACTION_RATIO)) {
+                    recordExamination(segment);
                 }
             }
-            List<CompactedFile> merged = copy.isFull() ? List.of() : mergeCandidates(emptiedFiles);
-            copy.copy(merged, Long.MAX_VALUE);
-            emptiedFiles.addAll(merged);
+            if (copy.work() < STEP_BYTES) {
+                copy.merge(mergeCandidates(copied));
+            }
             copy.publish();
+            return copy.work() >= STEP_BYTES;
         }
-        for (CompactedFile file : emptiedFiles) {
-            parts.compacted.remove(file);
-        }
-        return emptied;
     }
 
-    @GuardedBy("parts.snapshots.publishing")
+    private static boolean isFullyLive(Segment file) {
+        return file.liveMessages() == file.messages();
+    }
+
     private boolean isWorthExamining(Segment segment) {
         long liveMessages = segment.liveMessages();
         Examination last = examined.get(segment);
@@ -242,7 +307,6 @@ final class Reclaimer {
                 || (liveMessages < last.liveMessages() && run >= last.nextRun());
     }
 
-    @GuardedBy("parts.snapshots.publishing")
     private void recordExamination(Segment segment) {
         Examination last = examined.get(segment);
         long first = last == null ? run : last.firstRun();
@@ -253,14 +317,33 @@ final class Reclaimer {
     private List<CompactedFile> mergeCandidates(List<CompactedFile> excluded) {
         for (long size = MIN_MERGE_BYTES; size <= MAX_MERGE_BYTES; size *= MERGE_FACTOR) {
             long maxSize = size;
-            List<CompactedFile> small = parts.compacted.all().stream()
-                    .filter(file -> file.segment.end() <= maxSize && !excluded.contains(file))
-                    .toList();
-            if (small.size() >= MERGE_FACTOR) {
+            List<CompactedFile> small = mergeCandidates(excluded, file -> file.end() <= maxSize);
+            if (!small.isEmpty()) {
                 return small;
             }
         }
-        return List.of();
+        return mergeCandidates(
+                excluded,
+                file -> file.end() > MAX_MERGE_BYTES
+                        && file.end() <= MAX_SCATTERED_MERGE_BYTES
+                        && BodyOffsets.isScattered(file));
+    }
+
+    /** Returns the oldest similar files that fit into one, provided that there are enough similar ones. */
+    private List<CompactedFile> mergeCandidates(List<CompactedFile> excluded, Predicate<Segment> similar) {
+        List<CompactedFile> files = parts.compacted.all().stream()
+                .filter(file -> similar.test(file.segment) && !excluded.contains(file))
+                .limit(MAX_MERGED_FILES)
+                .toList();
+        if (files.size() < MERGE_FACTOR) {
+            return List.of();
+        }
+        int count = 0;
+        for (long bytes = 0;
+                count < files.size() && bytes + files.get(count).segment.end() <= CompactedFileWriter.FILE_BYTES; ) {
+            bytes += files.get(count++).segment.end();
+        }
+        return files.subList(0, count);
     }
 
     /** Closes files that are not being read. A long backlog has thousands of them. */

@@ -81,7 +81,7 @@ final class RecordFinder {
 
     /** Returns null if an operator has deleted or emptied the summary to free space. */
     private byte @Nullable [] readStored(Segment segment, SparseIndex.Stored stored) throws IOException {
-        if (SegmentHeader.sequenceOf(segment.name) < 0) { // a compacted file, whose summary follows its records
+        if (segment.compacted) { // its summary follows its records
             return read(segment.file(), segment.end() + stored.offset(), stored.length());
         }
         try (DiskFile summary = disk.open(SegmentSummary.fileName(segment))) {

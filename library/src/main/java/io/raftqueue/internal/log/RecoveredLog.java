@@ -3,15 +3,15 @@ package io.raftqueue.internal.log;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** The segments and entries that recovery has read so far. */
 final class RecoveredLog {
     private static final int SCAN_BUFFER = 1 << 20;
-    private static final int MAX_SUMMARY_BYTES = 256 << 20;
 
     private final LogComponents parts;
     private final long snapshotIndex;
@@ -20,7 +20,7 @@ final class RecoveredLog {
 
     final SegmentList segments = new SegmentList();
     final List<Segment> empty = new ArrayList<>();
-    final List<ByteBuffer> summaries = new ArrayList<>();
+    final Map<Segment, RunTable.Region> summaries = new LinkedHashMap<>();
     private long last;
     private long lastTerm;
     private long lastTime;
@@ -59,14 +59,12 @@ final class RecoveredLog {
         if (!names.contains(name)) {
             return false;
         }
-        byte[] bytes;
-        try (DiskFile file = parts.disk.open(name)) {
-            bytes = new byte[(int) Math.min(MAX_SUMMARY_BYTES, file.size())];
-            file.readFully(ByteBuffer.wrap(bytes), 0);
-        }
         TermIndex segmentTerms = new TermIndex();
         InternalIndex segmentInternal = new InternalIndex();
-        ByteBuffer runs = SegmentSummary.decode(bytes, segment, segmentTerms, segmentInternal, parts.checksum);
+        RunTable.Region runs;
+        try (DiskFile file = parts.disk.open(name)) {
+            runs = SegmentSummary.read(file, 0, file.size(), segment, segmentTerms, segmentInternal, parts.checksum);
+        }
         if (runs == null || segment.lastIndex() >= runsFrom) {
             segment.restore(0, 0, SegmentHeader.BYTES);
             segment.sparseIndex.truncateFrom(0);
@@ -76,7 +74,7 @@ final class RecoveredLog {
         checkOrder(segment, 0, segment.firstIndex(), segmentTerms.at(segment.firstIndex()), true);
         parts.terms.addAll(segmentTerms);
         segmentInternal.within(segment.firstIndex(), segment.lastIndex()).forEach(parts.internal::add);
-        summaries.add(runs);
+        summaries.put(segment, runs);
         segment.markSummarized();
         last = segment.lastIndex();
         lastTerm = segmentTerms.at(last);

@@ -39,6 +39,20 @@ final class RunGroup {
         return new RunList.Location(entry + k / count * distance, slot + (int) (k % count));
     }
 
+    /** Visits the runs of ids in {@code fromId <= id < toId}; runs at the ends are shortened. */
+    void forEach(long fromId, long toId, RunList.Visitor visitor) {
+        for (long k = fromId <= firstId ? 0 : (fromId - firstId) / count;
+                k < repeat && firstId + k * count < toId;
+                k++) {
+            long first = firstId + k * count;
+            int skip = (int) Math.max(0, fromId - first);
+            int length = (int) Math.min(count, toId - first) - skip;
+            if (length > 0) {
+                visitor.run(first + skip, length, entry + k * distance, slot + skip);
+            }
+        }
+    }
+
     /**
      * Whether this group can follow one that ended at the given id and entry: ids and entries must grow and stay in
      * their range.
@@ -50,8 +64,10 @@ final class RunGroup {
                 && firstId >= idBefore
                 && entry >= entryBefore
                 && distance >= 0
-                && repeat <= (Long.MAX_VALUE - firstId) / count
-                && (repeat == 1 || distance <= (Long.MAX_VALUE - entry) / (repeat - 1));
+                && (repeat == 1
+                        ? count <= Long.MAX_VALUE - firstId
+                        : repeat <= (Long.MAX_VALUE - firstId) / count
+                                && distance <= (Long.MAX_VALUE - entry) / (repeat - 1));
     }
 
     void copyFrom(RunGroup other) {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RunList {
     private static final int GROUPS_PER_CHUNK = 128;
+    private static final int CHUNK_OVERHEAD = 64;
 
     /** Receives one run. */
     interface Visitor {
@@ -37,6 +38,7 @@ final class RunList {
     private int chunkCount;
     private @Nullable WireWriter packing;
     private int packed;
+    private long fullChunkBytes;
     private final RunGroup open = new RunGroup();
     private long packedNextId;
     private long packedLastEntry;
@@ -60,11 +62,6 @@ final class RunList {
     /** Returns the id after the last one. */
     long nextId() {
         return open.nextId();
-    }
-
-    /** The entry of the last run. The list must not be empty. */
-    long lastEntry() {
-        return open.lastEntry();
     }
 
     void add(long firstId, int count, long entry, int slot) {
@@ -112,6 +109,7 @@ final class RunList {
         packedLastEntry = open.lastEntry();
         if (++packed == GROUPS_PER_CHUNK) {
             chunks[chunkCount - 1].groups = out.toByteArray();
+            fullChunkBytes += CHUNK_OVERHEAD + out.size();
             packing = null;
         }
     }
@@ -203,22 +201,8 @@ final class RunList {
             return;
         }
         walk(chunkForId(fromId), group -> {
-            if (group.firstId >= toId) {
-                return false;
-            }
-            long start = Math.max(0, (fromId - group.firstId) / group.count);
-            for (long k = start; k < group.repeat; k++) {
-                long first = group.firstId + k * group.count;
-                if (first >= toId) {
-                    return false;
-                }
-                int skip = (int) Math.max(0, fromId - first);
-                int count = (int) Math.min(group.count, toId - first) - skip;
-                if (count > 0) {
-                    visitor.run(first + skip, count, group.entry + k * group.distance, group.slot + skip);
-                }
-            }
-            return true;
+            group.forEach(fromId, toId, visitor);
+            return group.nextId() < toId;
         });
     }
 
@@ -240,20 +224,6 @@ final class RunList {
         return found[0];
     }
 
-    /** Drops chunks that have only lower ids. */
-    void dropBefore(long id) {
-        int keepFrom = chunkForId(id);
-        if (chunkCount == 0 || keepFrom == 0) {
-            return;
-        }
-        chunkCount -= keepFrom;
-        System.arraycopy(chunks, keepFrom, chunks, 0, chunkCount);
-        Arrays.fill(chunks, chunkCount, chunkCount + keepFrom, null);
-        if (chunks.length > 16 && chunkCount < chunks.length / 4) {
-            chunks = Arrays.copyOf(chunks, chunks.length / 2);
-        }
-    }
-
     /** Writes the number of groups and the groups. */
     void write(WireWriter out) {
         WireWriter groups = new WireWriter(256);
@@ -268,71 +238,8 @@ final class RunList {
         out.putVarint(state[2]).putBytes(groups.toByteArray());
     }
 
-    /** Reads groups that {@link #write} wrote, and appends those with ids from {@code fromId} on. */
-    void read(ByteBuffer in, long fromId) {
-        long groups = varint(in);
-        RunGroup group = new RunGroup();
-        long id = 0;
-        long entry = 0;
-        for (long i = 0; i < groups; i++) {
-            group.read(in, id, entry);
-            if (!group.isValid(id, entry)) {
-                throw new IllegalArgumentException("invalid runs");
-            }
-            id = group.nextId();
-            entry = group.lastEntry();
-            if (group.firstId >= fromId) {
-                addGroup(group);
-            } else if (id > fromId) {
-                addPartial(group, fromId);
-            }
-        }
-    }
-
-    /** Adds a group. Up to three runs are added one by one, so that they can join an equal group. */
-    private void addGroup(RunGroup group) {
-        for (long k = 0; k < group.repeat; k++) {
-            long firstId = group.firstId + k * group.count;
-            add(firstId, group.count, group.entry + k * group.distance, group.slot);
-            boolean last = open.nextId() == firstId + group.count && open.count == group.count;
-            if (last && open.slot == group.slot && (open.repeat == 1 || open.distance == group.distance)) {
-                open.distance = group.distance;
-                open.repeat += group.repeat - k - 1;
-                return;
-            }
-        }
-    }
-
-    private void addPartial(RunGroup group, long fromId) {
-        long k = (fromId - group.firstId) / group.count;
-        int skip = (int) (fromId - group.firstId - k * group.count);
-        add(fromId, group.count - skip, group.entry + k * group.distance, group.slot + skip);
-        if (k + 1 < group.repeat) {
-            RunGroup rest = new RunGroup();
-            rest.copyFrom(group);
-            rest.firstId = group.firstId + (k + 1) * group.count;
-            rest.entry = group.entry + (k + 1) * group.distance;
-            rest.repeat = group.repeat - k - 1;
-            addGroup(rest);
-        }
-    }
-
-    /** The number of messages in all runs. */
-    long messages() {
-        long[] messages = new long[1];
-        walk(0, group -> {
-            messages[0] += group.count * group.repeat;
-            return true;
-        });
-        return messages[0];
-    }
-
-    /** The approximate memory of this list, in bytes. */
+    /** The approximate memory of the packed runs, in bytes. */
     long memoryBytes() {
-        long bytes = 200 + 8L * chunks.length;
-        for (int c = 0; c < chunkCount; c++) {
-            bytes += 64 + groupsOf(c).limit();
-        }
-        return bytes;
+        return fullChunkBytes + (packing == null ? 0 : packing.backing().length);
     }
 }

@@ -5,6 +5,7 @@ import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,10 @@ final class Segment {
     final String name;
     final long sequence;
     final long capacity;
+
+    /** Whether this is a {@link CompactedFile}, whose records are not log entries. */
+    final boolean compacted;
+
     final SparseIndex sparseIndex = new SparseIndex();
 
     /** Whether this process created it as a sparse file, instead of filling it with zeros. */
@@ -31,7 +36,11 @@ final class Segment {
     private volatile long lastIndex;
     private volatile long end = SegmentHeader.BYTES;
     private volatile long messages;
-    private volatile long releasedMessages;
+    private volatile long liveMessages;
+    private volatile @Nullable RunTable runs;
+
+    /** The size of the file of {@link BodyOffsets}, or 0 if there is no usable one. */
+    volatile long offsetsBytes;
 
     @GuardedBy("this")
     private @Nullable DiskFile file;
@@ -58,6 +67,7 @@ final class Segment {
         this.name = name;
         this.sequence = sequence;
         this.capacity = capacity;
+        this.compacted = SegmentHeader.sequenceOf(name) < 0;
     }
 
     /** Index of the first entry; 0 while there is none. */
@@ -121,15 +131,33 @@ final class Segment {
         messages = before + count;
     }
 
-    /** Returns the number of messages that may still be needed. */
+    /** Returns the number of messages of its {@link #runs()} that may still be read from this file. */
     long liveMessages() {
-        return messages - releasedMessages;
+        return liveMessages;
     }
 
-    /** Subtracts from {@link #liveMessages()}. Only for the reclaimer and recovery. */
-    void releaseMessages(long count) {
-        long before = releasedMessages;
-        releasedMessages = before + count;
+    /** Adds to {@link #liveMessages()}. Only for the {@link MessageIndex}. */
+    void countLive(long change) {
+        long before = liveMessages;
+        liveMessages = before + change;
+    }
+
+    /** Whether a snapshot or a summary has stored locations of its messages. */
+    boolean hasRuns() {
+        return runs != null;
+    }
+
+    /** Returns the stored locations of its messages. They are complete if it is summarized. */
+    RunTable runs() {
+        return Objects.requireNonNull(runs, name);
+    }
+
+    void replaceRuns(RunTable table) {
+        RunTable old = runs;
+        runs = table;
+        if (old != null) {
+            old.retire();
+        }
     }
 
     /** Whether the summary is durable, which seals the segment against further writes. */
@@ -204,6 +232,10 @@ final class Segment {
         MetadataCache cache = metadata;
         if (cache != null) {
             cache.forget(name, capacity);
+        }
+        if (hasRuns()) {
+            runs().retire();
+            disk.delete(BodyOffsets.fileName(this));
         }
         disk.delete(name);
         if (refCount == 0) {

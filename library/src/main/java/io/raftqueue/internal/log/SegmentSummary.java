@@ -1,9 +1,10 @@
 package io.raftqueue.internal.log;
 
+import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.wire.WireWriter;
+import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     varints number of terms; for each: entries since the one before, term
  *     varints number of internal entries; for each: entries since the one before
  *     varints number of points; for each: entries and bytes since the one before ({@link SparseIndex})
- *     varint  number of queues; for each: i64 uid, its {@link RunList runs}
+ *             the {@link RunTable}
  *  …  u32     CRC-32C of the incarnation and the bytes before
  * </pre>
  */
@@ -34,8 +35,22 @@ final class SegmentSummary {
         return name.substring(0, name.lastIndexOf('.')) + SUFFIX;
     }
 
-    static byte[] encode(
-            Segment segment, TermIndex terms, InternalIndex internal, Checksum checksum, Consumer<WireWriter> runs) {
+    /** Writes a summary at this position of the file, and returns the place of its runs in the file of that name. */
+    static RunTable.Region write(
+            RecordFinder files, DiskFile file, String name, long position, byte[] head, EncodedState runs)
+            throws IOException {
+        FileAppender out = new FileAppender(files.disk, file, position + head.length);
+        out.append(runs);
+        int runBytes = out.size();
+        ByteBuffer.wrap(head).putInt(4, head.length + runBytes + Integer.BYTES);
+        out.appendInt(Checksum.concat(files.checksum.of(head, 0, head.length), out.crc(), runBytes));
+        out.flush();
+        file.writeFully(ByteBuffer.wrap(head), position);
+        return new RunTable.Region(name, position + head.length, runBytes);
+    }
+
+    /** Encodes the fields before the runs, for {@link #write}. */
+    static byte[] head(Segment segment, TermIndex terms, InternalIndex internal) {
         WireWriter out = new WireWriter(1024);
         out.putInt(MAGIC).putInt(0).putLong(segment.sequence);
         long first = segment.firstIndex();
@@ -46,44 +61,58 @@ final class SegmentSummary {
         terms.write(out, first, segment.lastIndex());
         internal.write(out, first, segment.lastIndex());
         segment.sparseIndex.write(out);
-        runs.accept(out);
-        out.putInt(0);
-        byte[] bytes = out.toByteArray();
-        ByteBuffer.wrap(bytes).putInt(4, bytes.length);
-        ByteBuffer.wrap(bytes).putInt(bytes.length - 4, checksum.of(bytes, 0, bytes.length - 4));
-        return bytes;
+        return out.toByteArray();
     }
 
     /**
-     * Fills the segment, its terms and its internal entries from the summary. Returns a buffer at the runs, or null if
-     * the summary is corrupt; then the filled-in data is invalid.
+     * Fills the segment, its terms and its internal entries from the summary at {@code from <= position < to}. Returns the
+     * place of the runs, or null if the summary is corrupt; then the filled-in data is invalid.
      */
-    static @Nullable ByteBuffer decode(
-            byte[] bytes, Segment segment, TermIndex terms, InternalIndex internal, Checksum checksum) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (bytes.length < HEAD + 4
-                || in.getInt() != MAGIC
-                || in.getInt() != bytes.length
-                || in.getLong() != segment.sequence
-                || in.getInt(bytes.length - 4) != checksum.of(bytes, 0, bytes.length - 4)) {
+    static RunTable.@Nullable Region read(
+            DiskFile file,
+            long from,
+            long to,
+            Segment segment,
+            TermIndex terms,
+            InternalIndex internal,
+            Checksum checksum)
+            throws IOException {
+        if (to - from < HEAD + Integer.BYTES || to - from > Integer.MAX_VALUE) {
             return null;
         }
-        in.limit(bytes.length - 4);
+        int length = (int) (to - from) - Integer.BYTES;
+        // The fields before the runs take less than a quarter of the headers of the records.
+        byte[] head = new byte[(int) Math.min(length, 1024 + segment.capacity / 4)];
+        file.readFully(ByteBuffer.wrap(head), from);
+        int rest = length - head.length;
+        int restCrc = StateInFile.scan(file, from + head.length, rest, (bytes, count) -> {});
+        ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
+        file.readFully(stored, from + length);
+        ByteBuffer in = ByteBuffer.wrap(head);
+        boolean valid = in.getInt() == MAGIC
+                && in.getInt() == to - from
+                && in.getLong() == segment.sequence
+                && stored.getInt(0) == Checksum.concat(checksum.of(head, 0, head.length), restCrc, rest)
+                && decode(in, segment, terms, internal);
+        return valid ? new RunTable.Region(file.name(), from + in.position(), length - in.position()) : null;
+    }
+
+    private static boolean decode(ByteBuffer in, Segment segment, TermIndex terms, InternalIndex internal) {
         try {
             long first = RunList.varint(in);
             long entries = RunList.varint(in);
             long end = RunList.varint(in);
             boolean fits = first > 0 && entries > 0 && first + entries > 0 && end <= segment.capacity;
             if (!fits || entries > (end - SegmentHeader.BYTES) / RecordFormat.HEADER_BYTES) {
-                return null;
+                return false;
             }
             segment.restore(first, first + entries - 1, end);
             segment.countMessages(RunList.varint(in) - segment.messages());
             terms.read(in, first);
             internal.read(in, first);
-            return segment.sparseIndex.read(in, entries, end) ? in : null;
+            return segment.sparseIndex.read(in, entries, end);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return null; // the checksum matches, but the content is invalid
+            return false; // the checksum matches, but the content is invalid
         }
     }
 }

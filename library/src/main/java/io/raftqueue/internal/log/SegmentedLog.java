@@ -355,6 +355,21 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         reclaimer.run(unread);
     }
 
+    /** Whether {@link #reclaim()} left work for {@link #continueReclaiming()}. Cheap and thread-safe. */
+    public boolean isReclaimingBehind() {
+        return reclaimer.isBehind();
+    }
+
+    /** Compacts more files. Unlike {@link #reclaim()}, it may be called at any rate. */
+    public void continueReclaiming() {
+        reclaimer.catchUp();
+    }
+
+    /** Prepares the newest sealed files for being read queue by queue, which {@link #reclaim()} does only seconds later. */
+    public void prepareForBackup() {
+        reclaimer.writeOffsets();
+    }
+
     /** Whether the disk may be full within seconds, so that {@link #reclaim()} is needed more often. */
     public boolean isLowOnSpace(DiskStats disk) {
         return reclaimer.isLowOnSpace(disk.usableBytes() - disk.watermarkBytes());
@@ -480,8 +495,14 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return bytes;
     }
 
+    /** Returns the heap that the log's indexes take outside of its bounded caches. Cheap and thread-safe. */
     public long indexBytes() {
         return parts.messages.memoryBytes();
+    }
+
+    /** Returns the part of {@link #indexBytes()} that the next snapshot moves to disk. */
+    public long unstoredIndexBytes() {
+        return parts.messages.unstoredBytes();
     }
 
     public LogOptions options() {
@@ -502,8 +523,11 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Fails the log if another program has deleted or replaced one of its files. Call it regularly. */
     public void checkFiles() {
         try {
-            // An operator may free space by deleting the reserve, and a summary is rebuilt at the next start.
-            parts.disk.checkFilesInUse(name -> !name.equals(DiskReserve.NAME) && !name.endsWith(SegmentSummary.SUFFIX));
+            // An operator may free space by deleting the reserve or offsets. A lost summary fails the read that needs
+            // it.
+            parts.disk.checkFilesInUse(name -> !name.equals(DiskReserve.NAME)
+                    && !name.endsWith(SegmentSummary.SUFFIX)
+                    && !name.endsWith(BodyOffsets.SUFFIX));
         } catch (IOException e) {
             throw gate.fail("checking the files", e);
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot file, {@code snapshot-<index>.snap}. {@link SnapshotFileWriter} writes it under a temporary name, fsyncs
- * and renames it, and then the directory is fsynced. The state stays in the file; this record holds the other fields.
+ * and renames it, and then the directory is fsynced. The state and the runs stay in the file; this record holds the rest.
  *
  * <pre>
  *  0  i64  "RQSNAP", 0, version 1
@@ -25,15 +25,19 @@ import org.jspecify.annotations.Nullable;
  * 64  i32  length, state
  *  …  i32  length, configuration
  *  …  i32  number of queues; for each: i64 uid, i64 first waiting id, i64 next id
- *  …  varint number of queues; for each: i64 uid, its {@link RunList runs}
+ *  …       the {@link RunTable} of the entries from there on, which are in one segment
  *  …  u32  CRC-32C of the incarnation and the bytes before
  * </pre>
  *
- * @param runs as {@link MessageIndex#writeRuns} wrote them
+ * @param runs as {@link MessageIndex#encodeRuns} produces them
  */
-@SuppressWarnings("ArrayRecordComponent")
 record SnapshotFile(
-        StoredSnapshot snapshot, long logStart, long firstSegment, long runsFrom, List<LiveQueue> queues, byte[] runs) {
+        StoredSnapshot snapshot,
+        long logStart,
+        long firstSegment,
+        long runsFrom,
+        List<LiveQueue> queues,
+        EncodedState runs) {
     private static final long MAGIC = 0x5251534E41500001L;
     private static final String PREFIX = "snapshot-";
     private static final String SUFFIX = ".snap";
@@ -50,8 +54,10 @@ record SnapshotFile(
     /** A field with an invalid value, and its offset in the file. */
     record InvalidField(long offset, String description) {}
 
+    static final EncodedState NO_RUNS = EncodedState.of(new byte[1]);
+
     static final SnapshotFile NONE = new SnapshotFile(
-            new StoredSnapshot(0, 0, 0, EncodedState.of(new byte[0]), new byte[0]), 0, 0, 1, List.of(), new byte[1]);
+            new StoredSnapshot(0, 0, 0, EncodedState.of(new byte[0]), new byte[0]), 0, 0, 1, List.of(), NO_RUNS);
 
     static String fileName(long index) {
         String digits = Long.toString(index);
@@ -80,13 +86,6 @@ record SnapshotFile(
         return head.putInt(stateBytes).toByteArray();
     }
 
-    /** Encodes the fields after the state, with zeros in place of the checksum. */
-    byte[] encodeTail() {
-        WireWriter tail = new WireWriter(256 + runs.length);
-        writeMembersAndQueues(tail);
-        return tail.putBytes(runs).putInt(0).toByteArray();
-    }
-
     /** Writes the configuration and the queues in the layout shared with transfers. */
     void writeMembersAndQueues(WireWriter out) {
         out.putInt(snapshot.configuration().length).putBytes(snapshot.configuration());
@@ -109,13 +108,23 @@ record SnapshotFile(
         return new SnapshotFile(copy, logStart, firstSegment, runsFrom, queues, runs);
     }
 
+    SnapshotFile withRuns(EncodedState stored) {
+        return new SnapshotFile(snapshot, logStart, firstSegment, runsFrom, queues, stored);
+    }
+
+    /** Returns the place of the runs of a snapshot that was read or published. */
+    RunTable.Region runsInFile() {
+        StateInFile stored = (StateInFile) runs;
+        return new RunTable.Region(stored.name(), stored.position(), stored.size());
+    }
+
     /** Returns the state of a snapshot that was read or published. */
     StateInFile stateInFile() {
         return (StateInFile) snapshot.state();
     }
 
     /**
-     * Verifies the whole file and reads all but the state.
+     * Verifies the whole file and reads all but the state and the runs.
      *
      * @param gate is failed if the state cannot be read later
      */
@@ -137,9 +146,17 @@ record SnapshotFile(
             if (stored.getInt(0) != Checksum.concat(upToTail, tailCrc, tailBytes)) {
                 throw corruption(disk, name, "its checksum does not match", null);
             }
-            ByteBuffer tail = ByteBuffer.allocate(tailBytes);
+            long end = tailStart + tailBytes;
+            long runsStart = skipList(file, skipList(file, tailStart, 1, end), 3 * Long.BYTES, end);
+            ByteBuffer tail = ByteBuffer.allocate((int) (runsStart - tailStart));
             file.readFully(tail, tailStart);
-            found = decode(head.position(16), new StateInFile(disk, gate, name, stateBytes, stateCrc), tail.flip());
+            int runBytes = (int) (end - runsStart);
+            int runsCrc = StateInFile.scan(file, runsStart, runBytes, (bytes, count) -> {});
+            found = decode(
+                    head.position(16),
+                    new StateInFile(disk, gate, name, HEAD_BYTES, stateBytes, stateCrc),
+                    tail.flip(),
+                    new StateInFile(disk, gate, name, runsStart, runBytes, runsCrc));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw corruption(disk, name, "its content does not fit its checksum", e);
         }
@@ -151,6 +168,17 @@ record SnapshotFile(
             throw corruption(disk, name, "it was written as " + fileName(found.snapshot.index()), null);
         }
         return found;
+    }
+
+    /** Returns the position after a count and that many items, which must end within the limit. */
+    private static long skipList(DiskFile file, long position, int itemBytes, long limit) throws IOException {
+        ByteBuffer count = ByteBuffer.allocate(Integer.BYTES);
+        file.readFully(count, position);
+        long end = position + Integer.BYTES + Integer.toUnsignedLong(count.getInt(0)) * itemBytes;
+        if (end > limit) {
+            throw new IllegalArgumentException("a length of " + count.getInt(0));
+        }
+        return end;
     }
 
     /** Reads the fields before the state, and checks that their lengths fit the file. */
@@ -213,7 +241,7 @@ record SnapshotFile(
         return null;
     }
 
-    private static SnapshotFile decode(ByteBuffer head, EncodedState state, ByteBuffer in) {
+    private static SnapshotFile decode(ByteBuffer head, EncodedState state, ByteBuffer in, EncodedState runs) {
         long index = head.getLong();
         long term = head.getLong();
         long time = head.getLong();
@@ -222,8 +250,6 @@ record SnapshotFile(
         long runsFrom = head.getLong();
         byte[] configuration = bytes(in);
         List<LiveQueue> queues = queues(in);
-        byte[] runs = new byte[in.remaining()];
-        in.get(runs);
         return new SnapshotFile(
                 new StoredSnapshot(index, term, time, state, configuration),
                 logStart,

@@ -2,6 +2,7 @@ package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
+import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -85,25 +86,38 @@ final class SnapshotFileWriter implements AutoCloseable {
      * the writer must be closed.
      *
      * @param fields everything but the state, for which the written bytes are used
-     * @return the same snapshot, with its state in the file
+     * @return the same snapshot, with its state and runs in the file
      */
     SnapshotFile publish(SnapshotFile fields, Checksum checksum, FailureGate gate) throws IOException {
         if (fields.queues().size() > TransferFormat.MAX_QUEUES) {
             throw tooLarge("it has more than " + TransferFormat.MAX_QUEUES + " queues", "delete queues");
         }
         String name = SnapshotFile.fileName(fields.snapshot().index());
-        StateInFile state = new StateInFile(disk, gate, name, stateBytes, (int) stateCrc.getValue());
-        byte[] tail = fields.encodeTail();
-        byte[] head = fields.encodeHead(stateBytes, tail.length);
-        checksum.seal(head, 0, state, tail);
-        write(ByteBuffer.wrap(tail), (long) head.length + stateBytes);
+        StateInFile state =
+                new StateInFile(disk, gate, name, SnapshotFile.HEAD_BYTES, stateBytes, (int) stateCrc.getValue());
+        WireWriter lists = new WireWriter(256);
+        fields.writeMembersAndQueues(lists);
+        long listsStart = state.position() + stateBytes;
+        write(ByteBuffer.wrap(lists.backing(), 0, lists.size()), listsStart);
+        CRC32C listsCrc = new CRC32C();
+        listsCrc.update(lists.backing(), 0, lists.size());
+
+        FileAppender end = new FileAppender(disk, file(), listsStart + lists.size());
+        end.append(fields.runs());
+        StateInFile runs = new StateInFile(disk, gate, name, listsStart + lists.size(), end.size(), end.crc());
+
+        byte[] head = fields.encodeHead(stateBytes, lists.size() + runs.size() + Integer.BYTES);
+        int crc = Checksum.concat(checksum.of(head, 0, head.length), state.crc(), stateBytes);
+        crc = Checksum.concat(crc, (int) listsCrc.getValue(), lists.size());
+        end.appendInt(Checksum.concat(crc, runs.crc(), runs.size()));
+        end.flush();
         write(ByteBuffer.wrap(head), 0);
         DiskFile complete = file();
         complete.force();
         complete.close(); // Windows does not rename every open file
         disk.rename(temporary, name);
         file = null;
-        return fields.withState(state);
+        return fields.withState(state).withRuns(runs);
     }
 
     private void write(ByteBuffer bytes, long position) throws IOException {

@@ -4,13 +4,11 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.DiskFullException;
-import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -29,9 +27,18 @@ final class SnapshotStore {
     @GuardedBy("this")
     private final Map<Long, Integer> readers = new HashMap<>();
 
+    /** The snapshot whose runs the {@link MessageIndex} reads. It counts as one of that file's readers. */
+    private volatile long indexed;
+
+    /** The last entry of the segments that this process has summarized. */
+    @GuardedBy("publishing")
+    private long summarizedUpTo;
+
     SnapshotStore(LogComponents parts, SnapshotFile newest) {
         this.parts = parts;
         this.newest = newest;
+        this.indexed = newest.snapshot().index();
+        readers.put(indexed, 1);
     }
 
     /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
@@ -58,8 +65,10 @@ final class SnapshotStore {
      * and it is written beside the newest. The {@link DiskReserve} covers a small one.
      */
     long spaceForNext() {
-        int bytes = newest.snapshot().state().size();
-        return bytes > parts.options.segmentBytes() ? bytes : 0;
+        long state = newest.snapshot().state().size();
+        long runs = newest.runs().size();
+        int segment = parts.options.segmentBytes();
+        return (state > segment ? state : 0) + (runs > segment / 2 ? runs : 0);
     }
 
     /** Keeps the file of a snapshot until {@link #release}. Returns false if it is already gone. */
@@ -99,7 +108,7 @@ final class SnapshotStore {
         try {
             parts.gate.check();
             long index = draft.snapshot().index();
-            if (index <= newest.snapshot().index()) {
+            if (index <= newest.snapshot().index() || index < summarizedUpTo) {
                 return;
             }
             if (index > parts.writer.written()) {
@@ -108,21 +117,24 @@ final class SnapshotStore {
             }
             parts.writer.sync();
             long runsFrom = summarize(index);
-            WireWriter runs = new WireWriter(1024);
-            parts.messages.writeRuns(runs, runsFrom, index);
+            Segment last = runsFrom > index ? null : Objects.requireNonNull(parts.segments.containing(index));
             SnapshotFile fields = new SnapshotFile(
                     draft.snapshot(),
                     newest.logStart(),
                     newest.firstSegment(),
                     runsFrom,
                     draft.live(),
-                    runs.toByteArray());
+                    last == null ? SnapshotFile.NO_RUNS : parts.messages.encodeRuns(last, index));
             parts.reserve.useFor(() -> {
                 try (SnapshotFileWriter file = new SnapshotFileWriter(parts.disk, index)) {
                     file.write(draft.snapshot().state());
                     put(fields, file);
                 }
             });
+            if (last != null) {
+                parts.messages.onRunsStored(last, RunTable.open(parts.records, parts.gate, newest.runsInFile()), index);
+            }
+            onNewestIndexed();
             parts.messages.onSnapshotPublished(draft);
         } catch (DiskFullException e) {
             throw new NoSpaceException(
@@ -137,74 +149,71 @@ final class SnapshotStore {
         }
     }
 
+    /** Lets the file of the previous snapshot go, because the {@link MessageIndex} no longer reads it. */
+    void onNewestIndexed() {
+        long old = indexed;
+        indexed = newest.snapshot().index();
+        retain(indexed);
+        release(old);
+    }
+
     /** Writes the summaries of full segments up to the index. Returns the first entry that is in no summary. */
+    @GuardedBy("publishing")
     private long summarize(long index) throws IOException {
         long runsFrom = newest.logStart() + 1;
-        List<Segment> written = new ArrayList<>();
+        Map<Segment, RunTable.Region> written = new LinkedHashMap<>();
         for (Segment segment : parts.writer.fullSegmentsUpTo(index)) {
             if (!segment.isSummarized()) {
-                byte[] summary = SegmentSummary.encode(
-                        segment,
-                        parts.terms,
-                        parts.internal,
-                        parts.checksum,
-                        out -> parts.messages.writeRuns(out, segment.firstIndex(), segment.lastIndex()));
-                writeDurably(SegmentSummary.fileName(segment), summary);
-                written.add(segment);
+                parts.reserve.useFor(() -> written.put(segment, writeSummary(segment)));
             }
             runsFrom = segment.lastIndex() + 1;
         }
         if (!written.isEmpty()) {
             parts.disk.sync();
-            written.forEach(Segment::markSummarized); // only now, because the directory fsync may fail on a full disk
+        }
+        // The summaries count only now, because the directory fsync may fail on a full disk.
+        for (Map.Entry<Segment, RunTable.Region> summary : written.entrySet()) {
+            Segment segment = summary.getKey();
+            summarizedUpTo = segment.lastIndex();
+            parts.messages.onRunsStored(
+                    segment, RunTable.open(parts.records, parts.gate, summary.getValue()), summarizedUpTo);
+            segment.markSummarized();
         }
         return Math.max(runsFrom, newest.runsFrom());
     }
 
     /**
      * Publishes a snapshot in place of the newest. If the disk is full, the previous one stays valid. After the rename
-     * any error is fatal, because it is unknown which of the two a restart would find.
+     * any error is fatal, because it is unknown which of the two a restart would find. The previous file stays until
+     * {@link #onNewestIndexed}.
      *
      * @param file has received the whole state
      */
     void put(SnapshotFile fields, SnapshotFileWriter file) throws IOException {
-        long old = newest.snapshot().index();
         SnapshotFile published = file.publish(fields, parts.checksum, parts.gate);
         try {
             parts.disk.sync();
-            boolean beingRead;
-            synchronized (this) {
-                newest = published;
-                beingRead = isNeeded(old);
-            }
-            if (!beingRead) {
-                parts.disk.delete(SnapshotFile.fileName(old));
-            }
+            newest = published;
         } catch (DiskFullException e) {
             throw new IOException("the snapshot was renamed, but " + e.getMessage(), e);
         }
     }
 
-    private void writeDurably(String name, byte[] bytes) throws IOException {
+    private RunTable.Region writeSummary(Segment segment) throws IOException {
+        String name = SegmentSummary.fileName(segment);
         String temporary = name + DataDirectory.TEMPORARY;
-        try {
-            writeTemporary(temporary, bytes);
-        } catch (DiskFullException full) {
-            parts.disk.delete(temporary);
-            if (!parts.reserve.release(full)) {
-                throw full;
-            }
-            writeTemporary(temporary, bytes);
-        }
-        parts.disk.rename(temporary, name);
-    }
-
-    private void writeTemporary(String temporary, byte[] bytes) throws IOException {
-        SegmentPreallocator.requireFreeSpace(parts.disk, bytes.length);
+        byte[] head = SegmentSummary.head(segment, parts.terms, parts.internal);
+        RunTable.Region runs;
         parts.disk.delete(temporary);
         try (DiskFile file = parts.disk.create(temporary)) {
-            file.writeFully(ByteBuffer.wrap(bytes), 0);
+            runs = SegmentSummary.write(
+                    parts.records, file, name, 0, head, parts.messages.encodeRuns(segment, segment.lastIndex()));
             file.force();
+        } catch (DiskFullException full) {
+            parts.disk.delete(temporary);
+            throw full;
         }
+        parts.disk.rename(temporary, name);
+        return runs;
     }
 }

@@ -10,12 +10,13 @@ import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /**
- * The state inside a {@link SnapshotFile}. Each call opens the file, so it must be the newest snapshot or be
+ * The state or the runs inside a {@link SnapshotFile}. Each call opens the file, so it must be the newest snapshot or be
  * {@linkplain SnapshotStore#retain retained}. A read error or damage fails the log.
  *
- * @param crc the unsalted CRC-32C of the state alone, from which the checksums of files and frames are derived
+ * @param crc the unsalted CRC-32C of these bytes alone, from which the checksums of files and frames are derived
  */
-record StateInFile(DiskDirectory disk, FailureGate gate, String name, int size, int crc) implements EncodedState {
+record StateInFile(DiskDirectory disk, FailureGate gate, String name, long position, int size, int crc)
+        implements EncodedState {
     static final int CHUNK_BYTES = 64 << 10;
 
     /** A state is copied to the heap only if it takes at most this fraction of it. */
@@ -38,7 +39,7 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, int size, 
     @Override
     public void writeTo(ChunkSink sink) {
         try (DiskFile file = disk.open(name)) {
-            if (scan(file, SnapshotFile.HEAD_BYTES, size, sink) != crc) {
+            if (scan(file, position, size, sink) != crc) {
                 throw failure(new CorruptLogException(disk, name, 0, "its checksum does not match"));
             }
         } catch (IOException e) {
@@ -68,7 +69,7 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, int size, 
         }
         verify();
         try (DiskFile file = disk.open(name)) {
-            return file.map(SnapshotFile.HEAD_BYTES, size);
+            return file.map(position, size);
         } catch (IOException e) {
             throw failure(e);
         }
@@ -85,7 +86,7 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, int size, 
 
     private void read(DiskFile file, int offset, ByteBuffer target) {
         try {
-            file.readFully(target, (long) SnapshotFile.HEAD_BYTES + offset);
+            file.readFully(target, position + offset);
         } catch (IOException e) {
             throw failure(e);
         }

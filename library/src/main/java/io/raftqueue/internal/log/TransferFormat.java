@@ -103,7 +103,12 @@ final class TransferFormat {
         List<LiveQueue> queues = SnapshotFile.queues(in);
         List<MessageRange> taken = ranges(in);
         SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(index, term, time, state, configuration), index, 0, index + 1, queues, new byte[1]);
+                new StoredSnapshot(index, term, time, state, configuration),
+                index,
+                0,
+                index + 1,
+                queues,
+                SnapshotFile.NO_RUNS);
         TransferredSnapshot transferred = new TransferredSnapshot(file, taken);
         String invalid = in.hasRemaining() ? in.remaining() + " trailing bytes" : transferred.findInvalidField();
         if (invalid != null) {

@@ -11,8 +11,10 @@
  *       {@code SegmentPreallocator} (creates the next segment in advance). {@code LogReader} reads them, the newest ones from
  *       {@code TailCache}.
  *   <li>Bodies: {@link io.raftqueue.internal.log.MessageIndex} (which entry has a body, and whether it is still
- *       needed), with {@code QueueBodies} for one queue and {@code RunList} for the locations; {@code BodyStore} reads
- *       them. {@code PartialRecord}, {@code BlockChecksums} and {@code ReadAhead} keep a scattered read small.
+ *       needed), with {@code QueueBodies} for one queue. The newest locations are in a {@code RunList}; the others are
+ *       on disk in the {@code RunTable} of the file that {@code Extents} names. {@code BodyStore} reads the bodies.
+ *       {@code BodyOffsets}, {@code PartialRecord}, {@code BlockChecksums} and {@code ReadAhead} keep a scattered read
+ *       small.
  *   <li>{@code SnapshotStore} and {@code SnapshotFile}; then {@code Reclaimer} and {@code Compaction}, which free disk
  *       space.
  *   <li>Startup: {@code LogComponents}, {@code LogRecovery}, {@code RecoveredLog}.
@@ -53,7 +55,7 @@
  *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}.
  *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.
  *   <li>Bytes read are proportional to the messages read, in any order and with bounded memory:
- *       {@code ScatteredReadsTest}.
+ *       {@code ScatteredReadsTest}; also with thousands of queues, whose heap is small and counted: {@code WideLogTest}.
  *   <li>Data written by older releases is readable: {@code GoldenBytesTest}, {@code OlderDirectoryTest}.
  * </ul>
  */

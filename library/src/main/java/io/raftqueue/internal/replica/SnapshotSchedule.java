@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.SnapshotPoint;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.NoSpaceException;
@@ -31,6 +32,9 @@ final class SnapshotSchedule {
     private static final long EVERY_ENTRIES = 50_000;
 
     private static final long EVERY_BYTES = 64L << 20;
+
+    /** A snapshot moves the newest message locations to disk. Half of their limit is left for those that arrive meanwhile. */
+    private static final long EVERY_INDEX_BYTES = MemoryLimits.ofThisProcess().unstoredLogIndex() / 2;
 
     /** Loading this many bytes of a snapshot takes about as long as replaying an entry. */
     private static final long BYTES_PER_REPLAYED_ENTRY = 200;
@@ -95,19 +99,26 @@ final class SnapshotSchedule {
         long index = state.get().appliedIndex();
         long size = log.snapshotStateBytes();
         boolean due = index - lastIndex >= Math.max(EVERY_ENTRIES, size / BYTES_PER_REPLAYED_ENTRY)
-                || bytes >= Math.max(EVERY_BYTES, size * MIN_GAIN);
+                || bytes >= Math.max(EVERY_BYTES, size * MIN_GAIN)
+                || isIndexDue();
         if (due && publishing == 0) {
-            var unused = publish();
+            var unused = publish(false);
         }
+    }
+
+    /** A snapshot that failed has not shrunk the index, and must not be repeated after every entry. */
+    private boolean isIndexDue() {
+        return log.unstoredIndexBytes() >= EVERY_INDEX_BYTES && lastIndex <= log.snapshotIndex();
     }
 
     /** Writes a snapshot of the applied state, unless the latest one is up to date. */
     CompletableFuture<Void> take() {
-        CompletableFuture<Void> done = publish();
+        CompletableFuture<Void> done = publish(true);
         return done == null ? CompletableFuture.completedFuture(null) : done;
     }
 
-    private @Nullable CompletableFuture<Void> publish() {
+    /** @param requested whether a caller asked for the snapshot, as a backup does */
+    private @Nullable CompletableFuture<Void> publish(boolean requested) {
         long index = state.get().appliedIndex();
         if (index == 0 || index <= log.snapshotIndex()) {
             return null;
@@ -134,6 +145,9 @@ final class SnapshotSchedule {
                 log.publish(draft);
                 env.raftThread().accept(() -> consensus.snapshotInstalled(point, sampledTime.getAsLong()));
                 loggedNoSpace = false;
+                if (requested) {
+                    log.prepareForBackup();
+                }
                 done.complete(null);
             } catch (NoSpaceException full) { // retried soon
                 if (!loggedNoSpace) {
@@ -156,7 +170,13 @@ final class SnapshotSchedule {
 
     void tick(long now) {
         boolean scarce = log.isLowOnSpace(disk.stats());
-        if (reclaiming || now - checkedAt < (scarce ? RECLAIM_SOON_NANOS : RECLAIM_NANOS)) {
+        if (reclaiming) {
+            return;
+        }
+        if (now - checkedAt < (scarce ? RECLAIM_SOON_NANOS : RECLAIM_NANOS)) {
+            if (log.isReclaimingBehind()) {
+                runReclaimer(log::continueReclaiming);
+            }
             return;
         }
         checkedAt = now;
@@ -169,7 +189,7 @@ final class SnapshotSchedule {
         }
         boolean rested = scarce || now - publishedAt >= log.snapshotStateBytes() * REST_NANOS_PER_BYTE;
         if (publishing == 0 && rested && log.snapshotWouldFreeSpace()) {
-            var unused = publish(); // frees the space of a drained queue, though little was written
+            var unused = publish(false); // frees the space of a drained queue, though little was written
         }
         if (!soon && now - reclaimedAt >= RECLAIM_NANOS) {
             reclaim(now);
@@ -184,10 +204,14 @@ final class SnapshotSchedule {
     private void reclaim(long now) {
         reclaimedAt = now;
         Set<MessageRange> wanted = unread.messages(now);
+        runReclaimer(() -> log.reclaim(wanted));
+    }
+
+    private void runReclaimer(Runnable work) {
         reclaiming = true;
         env.background().execute(() -> {
             try {
-                log.reclaim(wanted);
+                work.run();
             } finally {
                 reclaiming = false;
             }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.StateImage;
 import io.raftqueue.internal.replica.call.HeapCapacity;
@@ -12,6 +13,10 @@ import java.util.function.BiConsumer;
  * the Raft thread.
  */
 final class StateImages {
+    /** The message locations on the heap also grow until a snapshot is written. */
+    private static final long MAX_UNSTORED_INDEX_BYTES =
+            MemoryLimits.ofThisProcess().unstoredLogIndex();
+
     private final Environment env;
     private final CurrentState state;
     private final HeapCapacity heap;
@@ -41,7 +46,9 @@ final class StateImages {
 
     /** Whether nothing may be applied until the images are closed. */
     boolean exhaustHeap() {
-        return open > 0 && !heap.hasRoomForCopies(state.get().copiedBytes() - copiedBefore);
+        return open > 0
+                && (env.log().unstoredIndexBytes() > MAX_UNSTORED_INDEX_BYTES
+                        || !heap.hasRoomForCopies(state.get().copiedBytes() - copiedBefore));
     }
 
     /** Hashes the current state on another thread, and calls back on the Raft thread. */

@@ -22,6 +22,7 @@ class MemoryLimitsTest {
             "stateForLeases",
             "stateWithReserve",
             "fetchedMessages",
+            "unstoredLogIndex",
             "httpBodies",
             "largeBatches",
             "largestBatch");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
+import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -104,7 +105,7 @@ class GoldenBytesTest {
                 2,
                 40,
                 List.of(new LiveQueue(77, 11, 14)),
-                list.toByteArray());
+                EncodedState.of(list.toByteArray()));
         assertThat(hex(SnapshotBytes.file(file, CHECKSUM))).isEqualTo(SNAPSHOT);
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(42), HexFormat.of().parseHex(SNAPSHOT));
@@ -122,9 +123,16 @@ class GoldenBytesTest {
         terms.add(42, 5);
         InternalIndex internal = new InternalIndex();
         internal.add(42);
-        byte[] summary =
-                SegmentSummary.encode(segment, terms, internal, CHECKSUM, out -> out.putBytes(list.toByteArray()));
-        assertThat(hex(summary)).isEqualTo(SUMMARY);
+        try (DiskFile summary = disk.create("summary")) {
+            SegmentSummary.write(
+                    new RecordFinder(disk, CHECKSUM, new MetadataCache(0)),
+                    summary,
+                    "summary",
+                    0,
+                    SegmentSummary.head(segment, terms, internal),
+                    EncodedState.of(list.toByteArray()));
+        }
+        assertThat(hex(disk.bytes("summary"))).isEqualTo(SUMMARY);
     }
 
     @Test
@@ -135,7 +143,7 @@ class GoldenBytesTest {
                 0,
                 43,
                 List.of(new LiveQueue(77, 11, 14)),
-                new byte[1]);
+                SnapshotFile.NO_RUNS);
         TransferredSnapshot transferred = new TransferredSnapshot(file, List.of(new MessageRange(77, 6, 2)));
         assertThat(TransferFormat.MAGIC).isEqualTo(0x5251584645520002L); // "RQXFER"
         assertThat(hex(SnapshotBytes.firstFrame(transferred))).isEqualTo(FIRST_FRAME);

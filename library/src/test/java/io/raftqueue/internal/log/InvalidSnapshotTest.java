@@ -21,7 +21,7 @@ class InvalidSnapshotTest {
             2,
             40,
             List.of(new LiveQueue(1, 11, 14), new LiveQueue(2, 1, 1)),
-            new byte[1]);
+            SnapshotFile.NO_RUNS);
 
     private static SnapshotFile read(byte[] file, long index) throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
@@ -64,7 +64,7 @@ class InvalidSnapshotTest {
                 firstSegment,
                 runsFrom,
                 List.of(),
-                new byte[1]);
+                SnapshotFile.NO_RUNS);
         assertRejected(file, offset, reason);
     }
 
@@ -83,7 +83,7 @@ class InvalidSnapshotTest {
                 2,
                 40,
                 List.of(new LiveQueue(1, 11, 14), new LiveQueue(uid, head, next)),
-                new byte[1]);
+                SnapshotFile.NO_RUNS);
         assertRejected(file, 64 + 4 + 3 + 4 + 2 + 4 + 24, reason);
     }
 
@@ -110,7 +110,8 @@ class InvalidSnapshotTest {
         f.log.saveTermAndVote(5, null);
         f.log.append(LogFixture.entries(1, 90, 5, 10));
         f.close();
-        SnapshotFile file = new SnapshotFile(GOOD.snapshot(), 0, 0, 1, List.of(new LiveQueue(1, 13, 14)), runs);
+        SnapshotFile file =
+                new SnapshotFile(GOOD.snapshot(), 0, 0, 1, List.of(new LiveQueue(1, 13, 14)), EncodedState.of(runs));
         disk.put(SnapshotFile.fileName(42), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
         assertThatThrownBy(() -> LogFixture.open(disk))
                 .isInstanceOf(CorruptLogException.class)

@@ -140,29 +140,35 @@ public final class LogFuzzTargets {
         return true;
     }
 
-    private static boolean summary(byte[] file) {
-        Segment segment = new Segment(new SimulatedDisk(), SEGMENT, 1, 1 << 20);
-        ByteBuffer runs = SegmentSummary.decode(
-                file, segment, new TermIndex(), new InternalIndex(), ChecksumFixups.FIXTURE_CHECKSUM);
+    private static boolean summary(byte[] file) throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        disk.put("summary", file);
+        Segment segment = new Segment(disk, SEGMENT, 1, 1 << 20);
+        RunTable.Region runs = SegmentSummary.read(
+                disk.open("summary"),
+                0,
+                file.length,
+                segment,
+                new TermIndex(),
+                new InternalIndex(),
+                ChecksumFixups.FIXTURE_CHECKSUM);
         if (runs == null) {
             return false;
         }
         long point = segment.sparseIndex.floor((int) (segment.lastIndex() - segment.firstIndex()));
         FileFuzzTarget.check((point & 0xFFFFFFFFL) < segment.capacity, "a point inside the segment");
-        return readRuns(runs);
-    }
-
-    private static boolean readRuns(ByteBuffer in) {
+        RunTable table;
         try {
-            long queues = RunList.varint(in);
-            for (long i = 0; i < queues; i++) {
-                in.getLong();
-                new RunList().read(in, 3);
-            }
-            return true;
-        } catch (IllegalArgumentException | java.nio.BufferUnderflowException rejected) {
+            table = RunTable.open(
+                    new RecordFinder(disk, ChecksumFixups.FIXTURE_CHECKSUM, new MetadataCache(0)),
+                    new FailureGate(disk.path(), false),
+                    runs);
+        } catch (IllegalArgumentException rejected) {
             return false; // LogComponents turns this into a CorruptLogException
         }
+        table.forEach((uid, group) ->
+                FileFuzzTarget.check(table.find(uid, group.firstId, true) != null, "a listed message is found"));
+        return true;
     }
 
     private static boolean snapshot(byte[] file) throws IOException {
@@ -185,16 +191,18 @@ public final class LogFuzzTargets {
     private static boolean compacted(byte[] file) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(COMPACTED, file);
+        FailureGate gate = new FailureGate(disk.path(), false);
         CompactedFile compacted = CompactedFile.open(
                 new RecordFinder(disk, ChecksumFixups.FIXTURE_CHECKSUM, new MetadataCache(1 << 20)),
+                gate,
                 COMPACTED,
                 1,
                 LogFixture.INCARNATION);
         FileFuzzTarget.check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
-        FailureGate gate = new FailureGate(disk.path(), false);
         compacted
+                .segment
                 .runs()
-                .forEach((uid, list) -> list.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
+                .forEach((uid, group) -> group.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
                     byte[] record = compacted.read(entry, gate, disk.path());
                     FileFuzzTarget.check(record != null, "an indexed record is readable");
                     for (int i = 0; i < count; i++) {

@@ -134,7 +134,7 @@ class RecoveryDurabilityTest {
                     0,
                     index + 1,
                     java.util.List.of(),
-                    new byte[1]);
+                    SnapshotFile.NO_RUNS);
             disk.put(SnapshotFile.fileName(index), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
         }
         disk.put("snapshot-by-hand.snap", new byte[] {1});

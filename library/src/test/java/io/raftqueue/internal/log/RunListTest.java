@@ -3,8 +3,9 @@ package io.raftqueue.internal.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.wire.WireWriter;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
@@ -39,8 +40,8 @@ class RunListTest {
         }
     }
 
-    private static void compare(RunList list, TreeMap<Long, RunList.Location> model, long fromId) {
-        for (long id = Math.max(0, fromId); id <= model.lastKey() + 2; id++) {
+    private static void compare(RunList list, TreeMap<Long, RunList.Location> model) {
+        for (long id = 0; id <= model.lastKey() + 2; id++) {
             RunList.Location found = list.find(id);
             if (!Objects.equals(found, model.get(id))) { // runs a million times, so AssertJ would dominate the time
                 assertThat(found).as("id %s", id).isEqualTo(model.get(id));
@@ -56,13 +57,10 @@ class RunListTest {
             RunList list = new RunList();
             TreeMap<Long, RunList.Location> model = new TreeMap<>();
             fill(list, model, random, 600);
-            compare(list, model, 0);
+            compare(list, model);
             assertThat(list.nextId()).isEqualTo(model.lastKey() + 1);
-            long middle = model.firstKey() + random.nextLong(model.lastKey() - model.firstKey());
-            list.dropBefore(middle);
-            compare(list, model, middle);
             fill(list, model, random, 300);
-            compare(list, model, middle);
+            compare(list, model);
         }
     }
 
@@ -93,27 +91,48 @@ class RunListTest {
     }
 
     @Test
-    void roundTripsInPartsAndFromAnyId() {
-        for (long seed = 1; seed <= 20; seed++) {
-            Random random = new Random(seed);
+    void aStoredTableFindsWhatMapsFind() throws IOException {
+        Random random = new Random(3);
+        TreeMap<Long, TreeMap<Long, RunList.Location>> models = new TreeMap<>();
+        WireWriter out = new WireWriter(0).putInt(-1).putVarint(200);
+        for (long uid = 2; uid <= 400; uid += 2) {
             RunList list = new RunList();
-            TreeMap<Long, RunList.Location> model = new TreeMap<>();
-            fill(list, model, random, 400);
-            long cut = model.firstKey() + random.nextLong(model.lastKey() - model.firstKey());
-            long split = cut + random.nextLong(model.lastKey() - cut + 1);
-            RunList first = new RunList();
-            list.forEach(0, split, first::add);
-            RunList second = new RunList();
-            list.forEach(split, Long.MAX_VALUE, second::add);
-            RunList read = new RunList();
-            for (RunList part : new RunList[] {first, second}) {
-                WireWriter out = new WireWriter(10);
-                part.write(out);
-                read.read(ByteBuffer.wrap(out.toByteArray()), cut);
-            }
-            compare(read, model, cut);
-            assertThat(read.find(cut - 1)).isNull();
+            models.put(uid, new TreeMap<>());
+            fill(list, models.get(uid), random, uid == 100 ? 4_000 : 1 + random.nextInt(8));
+            list.write(out.putLong(uid));
         }
+        SimulatedDisk disk = new SimulatedDisk();
+        disk.put("runs", out.toByteArray());
+        MetadataCache cache = new MetadataCache(8_000);
+        RunTable table = RunTable.open(
+                new RecordFinder(disk, Checksum.UNSALTED, cache),
+                new FailureGate(disk.path(), false),
+                new RunTable.Region("runs", 4, out.size() - 4));
+
+        assertThat(table.find(2, models.get(2L).firstKey(), false))
+                .as("without blocking")
+                .isNull();
+        models.forEach((uid, model) -> {
+            assertThat(table.find(uid - 1, model.firstKey(), true)).isNull();
+            for (long from = 0, to; from <= model.lastKey() + 1; from = to) {
+                to = from + 1 + random.nextInt(300);
+                RunGroup group = table.find(uid, from, true);
+                assertThat(group == null ? null : group.locate(from)).isEqualTo(model.get(from));
+                TreeMap<Long, RunList.Location> seen = new TreeMap<>();
+                table.forEach(uid, from, to, (first, count, entry, slot) -> {
+                    for (int k = 0; k < count; k++) {
+                        seen.put(first + k, new RunList.Location(entry, slot + k));
+                    }
+                });
+                assertThat(seen).isEqualTo(model.subMap(from, to));
+            }
+        });
+        assertThat(cache.bytes()).isBetween(1L, 8_000L);
+
+        table.retire();
+        disk.remove("runs");
+        assertThat(cache.bytes()).isZero();
+        assertThat(table.find(2, models.get(2L).firstKey(), true)).isNull();
     }
 
     @Test

@@ -196,7 +196,7 @@ class SnapshotTransferTest {
                         0,
                         10,
                         List.of(new LiveQueue(4, 10, 13)),
-                        new byte[1]),
+                        SnapshotFile.NO_RUNS),
                 List.of()));
         byte[] three = CompactedFileWriter.payload(4, 10, List.of(new byte[2], new byte[2], new byte[2]));
         byte[] shortened = Arrays.copyOf(three, three.length - 1);

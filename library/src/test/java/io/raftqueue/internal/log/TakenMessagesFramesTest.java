@@ -88,7 +88,7 @@ class TakenMessagesFramesTest {
                 0,
                 10,
                 List.of(new LiveQueue(4, 10, 12), new LiveQueue(6, 3, 3)),
-                new byte[1]);
+                SnapshotFile.NO_RUNS);
         return SnapshotBytes.firstFrame(new TransferredSnapshot(file, taken));
     }
 

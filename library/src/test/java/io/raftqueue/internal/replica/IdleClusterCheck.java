@@ -23,7 +23,7 @@ final class IdleClusterCheck {
     private static final int FILES = 18;
     private static final int OPEN_FILES = 9;
     private static final int STATE = 2 << 10;
-    private static final int INDEX = 4 << 10;
+    private static final int INDEX = 16 << 10;
     /**
      * Messages per second across all members. Heartbeats, presence and their responses total 102 with seven members.
      */

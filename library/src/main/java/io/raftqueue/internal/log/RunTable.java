@@ -1,0 +1,351 @@
+package io.raftqueue.internal.log;
+
+import io.raftqueue.internal.log.disk.DiskDirectory;
+import io.raftqueue.internal.log.disk.DiskFile;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The locations of the messages of one file, sorted by queue and id. They stay on disk: in the {@link SegmentSummary} of
+ * a sealed file, or in the {@link SnapshotFile} for the segment in which the snapshot ends.
+ *
+ * <pre>
+ * varint  number of queues; for each: i64 uid, varint number of groups, the {@link RunGroup groups}
+ * </pre>
+ *
+ * Opening a table divides it into blocks, and keeps a mark and a checksum for each. A lookup reads one block through the
+ * {@link MetadataCache}. Thread-safe.
+ */
+final class RunTable {
+    /** From this size on, a block ends with its queue, so that a lookup reads little about other queues. */
+    private static final int MIN_BLOCK_BYTES = 1 << 10;
+
+    private static final int MAX_BLOCK_BYTES = 4 << 10;
+
+    /** A table up to this size, as that of regular traffic, takes less memory than its {@link Segment} and stays there. */
+    private static final int RESIDENT_BYTES = 256;
+
+    /** Bounds the groups that a lookup decodes. */
+    private static final int GROUPS_PER_MARK = 32;
+
+    /** Receives a group, which is valid only during the call. */
+    interface Visitor {
+        void group(long uid, RunGroup group);
+    }
+
+    /** The place of a table in a file. */
+    record Region(String file, long position, int length) {}
+
+    /** The verified bytes of a block, with marks within them. */
+    static final class Block {
+        private static final int OVERHEAD = 80;
+
+        private final byte[] bytes;
+        private final RunCursor.Marks marks = new RunCursor.Marks();
+
+        private Block(byte[] bytes, RunCursor cursor) {
+            this.bytes = bytes;
+            ByteBuffer in = ByteBuffer.wrap(bytes);
+            for (int groups = 0; cursor.seekGroup(in); groups++) {
+                if (groups % GROUPS_PER_MARK == 0) {
+                    marks.add(cursor, in.position());
+                }
+                cursor.readGroup(in);
+            }
+            marks.trim();
+        }
+
+        private void forEach(long uid, long fromId, long toId, Visitor visitor) {
+            int mark = marks.floor(uid, fromId);
+            RunCursor cursor = marks.cursor(mark);
+            ByteBuffer in = ByteBuffer.wrap(bytes).position(marks.offset(mark));
+            while (cursor.seekGroup(in) && cursor.uid <= uid) {
+                cursor.readGroup(in);
+                if (cursor.uid == uid && cursor.group.nextId() > fromId) {
+                    if (cursor.group.firstId >= toId) {
+                        return;
+                    }
+                    visitor.group(uid, cursor.group);
+                }
+            }
+        }
+
+        long memoryBytes() {
+            return OVERHEAD + bytes.length + marks.memoryBytes();
+        }
+    }
+
+    private final DiskDirectory disk;
+    private final MetadataCache cache;
+    private final FailureGate gate;
+    private final Region region;
+
+    // These are constant once the table is open.
+    private final RunCursor.Marks blocks = new RunCursor.Marks();
+    private int[] checksums = new int[1];
+    private @Nullable Block resident;
+    private long queues;
+    private long runs;
+    private long messages;
+    private long firstEntry = Long.MAX_VALUE;
+    private long lastEntry;
+    private int fingerprint;
+
+    private volatile boolean retired;
+
+    private RunTable(RecordFinder files, FailureGate gate, Region region) {
+        this.disk = files.disk;
+        this.cache = files.metadata;
+        this.gate = gate;
+        this.region = region;
+    }
+
+    /**
+     * Reads a table as a stream. The caller has just written it, or has verified the checksum of its file.
+     *
+     * @throws IllegalArgumentException if the content is invalid
+     */
+    static RunTable open(RecordFinder files, FailureGate gate, Region region) throws IOException {
+        RunTable table = new RunTable(files, gate, region);
+        try (DiskFile file = files.disk.open(region.file())) {
+            table.new Scan(file).run();
+            if (table.blocks.size() == 1 && region.length() <= RESIDENT_BYTES) {
+                table.resident = new Block(table.read(file, 0), table.blocks.cursor(0));
+            }
+        } catch (BufferUnderflowException | ArithmeticException e) {
+            throw new IllegalArgumentException("invalid runs", e);
+        }
+        return table;
+    }
+
+    /** Validates the table and finds its blocks. */
+    private final class Scan {
+        private final DiskFile file;
+        private final RunCursor cursor = new RunCursor();
+        private final CRC32C crc = new CRC32C();
+        private final byte[] bytes = new byte[Math.min(region.length(), StateInFile.CHUNK_BYTES)];
+        private final ByteBuffer in = ByteBuffer.wrap(bytes).limit(0);
+
+        /** The offset of the buffer in the table. */
+        private int bufferStart;
+
+        /** The bytes of the buffer before this position are in the checksum of their block. */
+        private int summed;
+
+        Scan(DiskFile file) {
+            this.file = file;
+        }
+
+        void run() throws IOException {
+            fill();
+            queues = RunList.varint(in);
+            for (long i = 0; i < queues; i++) {
+                long before = cursor.uid;
+                fill();
+                cursor.readQueue(in);
+                if (i > 0 && cursor.uid <= before) {
+                    throw new IllegalArgumentException("queue " + cursor.uid + " follows queue " + before);
+                }
+                for (int blockBytes = MIN_BLOCK_BYTES; cursor.groupsLeft > 0; blockBytes = MAX_BLOCK_BYTES) {
+                    readGroup(blockBytes);
+                }
+            }
+            if (offset() < region.length()) {
+                throw new IllegalArgumentException((region.length() - offset()) + " bytes behind the runs");
+            }
+            endBlock();
+            blocks.trim();
+            checksums = Arrays.copyOf(checksums, blocks.size());
+            fingerprint = Arrays.hashCode(checksums);
+        }
+
+        private void readGroup(int blockBytes) throws IOException {
+            if (blocks.size() == 0 || offset() - blocks.offset(blocks.size() - 1) >= blockBytes) {
+                endBlock();
+                blocks.add(cursor, offset());
+            }
+            fill();
+            cursor.readValidGroup(in);
+            RunGroup group = cursor.group;
+            messages = Math.addExact(messages, group.nextId() - group.firstId);
+            runs += group.repeat;
+            firstEntry = Math.min(firstEntry, group.entry);
+            lastEntry = Math.max(lastEntry, group.lastEntry());
+        }
+
+        private int offset() {
+            return bufferStart + in.position();
+        }
+
+        private void endBlock() {
+            sum();
+            if (blocks.size() > checksums.length) {
+                checksums = Arrays.copyOf(checksums, 2 * checksums.length);
+            }
+            if (blocks.size() > 0) {
+                checksums[blocks.size() - 1] = (int) crc.getValue();
+            }
+            crc.reset();
+        }
+
+        private void sum() {
+            crc.update(bytes, summed, in.position() - summed);
+            summed = in.position();
+        }
+
+        private void fill() throws IOException {
+            if (in.remaining() < RunCursor.MAX_ITEM_BYTES && bufferStart + in.limit() < region.length()) {
+                sum();
+                bufferStart = offset();
+                summed = 0;
+                in.clear().limit(Math.min(bytes.length, region.length() - bufferStart));
+                file.readFully(in, region.position() + bufferStart);
+                in.flip();
+            }
+        }
+    }
+
+    long queues() {
+        return queues;
+    }
+
+    long runs() {
+        return runs;
+    }
+
+    long messages() {
+        return messages;
+    }
+
+    int diskBytes() {
+        return region.length();
+    }
+
+    long memoryBytes() {
+        return blocks.memoryBytes()
+                + (long) Integer.BYTES * checksums.length
+                + (resident == null ? 0 : resident.memoryBytes());
+    }
+
+    /** Returns a hash of the content. */
+    int fingerprint() {
+        return fingerprint;
+    }
+
+    /** Whether all runs are in the entries {@code from <= entry <= to}. */
+    boolean liesWithin(long from, long to) {
+        return messages == 0 || (firstEntry >= from && lastEntry <= to);
+    }
+
+    /** Call it before the table's file is deleted. Concurrent lookups then give up instead of failing the log. */
+    void retire() {
+        retired = true;
+        cache.forget(this, blocks.size());
+    }
+
+    /** Visits all groups without caching them. The table must not be retired meanwhile. */
+    void forEach(Visitor visitor) throws IOException {
+        if (resident != null) {
+            forEach(resident.bytes, blocks.cursor(0), visitor);
+            return;
+        }
+        try (DiskFile file = disk.open(region.file())) {
+            for (int block = 0; block < blocks.size(); block++) {
+                forEach(read(file, block), blocks.cursor(block), visitor);
+            }
+        }
+    }
+
+    private static void forEach(byte[] block, RunCursor cursor, Visitor visitor) {
+        for (ByteBuffer in = ByteBuffer.wrap(block); cursor.seekGroup(in); ) {
+            cursor.readGroup(in);
+            visitor.group(cursor.uid, cursor.group);
+        }
+    }
+
+    /** Like {@link #forEach(Visitor)}, but visits the longest ranges of consecutive ids. */
+    void forEachRange(Consumer<MessageRange> visitor) throws IOException {
+        var joiner = new Visitor() {
+            private long queue;
+            private long from;
+            private long to;
+
+            @Override
+            public void group(long uid, RunGroup group) {
+                if (uid != queue || group.firstId != to) {
+                    flush();
+                    queue = uid;
+                    from = group.firstId;
+                }
+                to = group.nextId();
+            }
+
+            void flush() {
+                if (from < to) {
+                    visitor.accept(new MessageRange(queue, from, to - from));
+                }
+            }
+        };
+        forEach(joiner);
+        joiner.flush();
+    }
+
+    /** Visits a queue's runs with {@code fromId <= id < toId}. It may end early if the table is retired. */
+    void forEach(long uid, long fromId, long toId, RunList.Visitor visitor) {
+        for (int i = blocks.floor(uid, fromId); i < blocks.size() && blocks.precedes(i, uid, toId - 1); i++) {
+            Block block = block(i, true);
+            if (block == null) {
+                return;
+            }
+            block.forEach(uid, fromId, toId, (same, group) -> group.forEach(fromId, toId, visitor));
+        }
+    }
+
+    /** Returns the group of a message. Returns null if there is none, the table is retired, or it would have to block. */
+    @Nullable
+    RunGroup find(long uid, long id, boolean mayBlock) {
+        Block block = blocks.size() == 0 ? null : block(blocks.floor(uid, id), mayBlock);
+        RunGroup found = new RunGroup();
+        if (block != null) {
+            block.forEach(uid, id, id + 1, (same, group) -> found.copyFrom(group));
+        }
+        return found.contains(id) ? found : null;
+    }
+
+    private @Nullable Block block(int number, boolean mayBlock) {
+        Block block = resident != null ? resident : cache.block(this, number);
+        if (block != null || !mayBlock || retired) {
+            return block;
+        }
+        try (DiskFile file = disk.open(region.file())) {
+            block = new Block(read(file, number), blocks.cursor(number));
+        } catch (IOException e) {
+            if (retired) {
+                return null;
+            }
+            throw gate.fail("reading " + region.file(), e);
+        }
+        cache.putBlock(this, number, block);
+        return block;
+    }
+
+    private byte[] read(DiskFile file, int block) throws IOException {
+        int end = block + 1 < blocks.size() ? blocks.offset(block + 1) : region.length();
+        byte[] bytes = new byte[end - blocks.offset(block)];
+        long position = region.position() + blocks.offset(block);
+        file.readFully(ByteBuffer.wrap(bytes), position);
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, bytes.length);
+        if ((int) crc.getValue() != checksums[block]) {
+            throw gate.fail(
+                    "reading " + region.file(),
+                    new CorruptLogException(disk, region.file(), position, "the checksum of its index does not match"));
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,354 @@
+package io.raftqueue.internal.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.heap.JvmHeap;
+import io.raftqueue.internal.log.disk.DiskDirectory;
+import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.internal.wire.ByteSource;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The heap, the reads and the crash safety of a log whose entries each hold messages of many queues. */
+class WideLogTest {
+    private static final LogOptions OPTIONS =
+            LogFixture.SMALL.withSegmentBytes(256 << 10).withTailCacheBytes(0).withMetadataCacheBytes(64 << 10);
+
+    /** The queue whose messages are consumed at once. */
+    private static final long BUSY = 1_000_000;
+
+    /** An entry has the size of its bodies, the bodies, and padding. The padding stands for a message of the busy queue. */
+    private static final BodyReader BODIES = (payload, slot) -> {
+        int bytes = payload.intAt(0);
+        return new ByteSource.Range(4 + slot * bytes, 4 + (slot + 1) * bytes);
+    };
+
+    /** Sends numbered messages to its queues in turn. */
+    private static final class Node {
+        final SlowDisk disk;
+        private final DiskDirectory files;
+        final SegmentedLog log;
+        final int queues;
+        long sent;
+
+        Node(DiskDirectory files, LogOptions options, int queues) {
+            this.files = files;
+            this.disk = new SlowDisk(files);
+            this.queues = queues;
+            this.log = LogFixture.open(disk, options, BODIES).log;
+            this.sent = log.snapshot() == null
+                    ? 0
+                    : log.snapshot().state().toBuffer().getLong();
+        }
+
+        Node(int queues) {
+            this(new SimulatedDisk(), OPTIONS, queues);
+        }
+
+        SimulatedDisk files() {
+            return (SimulatedDisk) files;
+        }
+
+        /** Returns the node with the messages of its last snapshot. */
+        Node restarted() {
+            return new Node(files().restarted(), log.options(), queues);
+        }
+
+        long append(int count, int bytes, int padding) {
+            ByteBuffer payload =
+                    ByteBuffer.allocate(4 + count * bytes + padding).putInt(bytes);
+            Arrays.fill(payload.array(), 4, payload.capacity(), (byte) 1);
+            for (int slot = 0; slot < count; slot++) {
+                payload.putLong(4 + slot * bytes, sent + slot);
+            }
+            log.append(List.of(new Entry(log.lastIndex() + 1, 1, false, 0, payload.array())));
+            return log.lastIndex();
+        }
+
+        Node send(int entries, int count, int bytes, int padding) {
+            for (int i = 0; i < entries; i++) {
+                long index = append(count, bytes, padding);
+                for (int slot = 0; slot < count; slot++, sent++) {
+                    log.messages().stored(1 + sent % queues, 1 + sent / queues, 1, index, slot);
+                }
+                log.messages().stored(BUSY, index, 1, index, 0);
+                log.messages().removed(BUSY, index, 1);
+            }
+            return this;
+        }
+
+        Node snapshot() {
+            var state = EncodedState.of(ByteBuffer.allocate(8).putLong(sent).array());
+            log.publish(log.draftSnapshot(new StoredSnapshot(log.lastIndex(), 1, 0, state, new byte[] {9})));
+            return this;
+        }
+
+        Node reclaim() {
+            for (int run = 0; run < 3; run++) {
+                log.reclaim();
+            }
+            return this;
+        }
+
+        void check(long queue, long id, long number) {
+            byte[] body = log.body(queue, id);
+            if (body == null || ByteBuffer.wrap(body).getLong() != number) {
+                throw new AssertionError("message " + id + " of queue " + queue + " is " + Arrays.toString(body));
+            }
+        }
+
+        /** Checks all messages queue by queue, and returns the bytes read for each. */
+        long drain() {
+            long before = disk.bytesRead();
+            for (int queue = 0; queue < queues; queue++) {
+                for (long number = queue; number < sent; number += queues) {
+                    check(1 + queue, 1 + number / queues, number);
+                }
+            }
+            return (disk.bytesRead() - before) / Math.max(1, sent);
+        }
+
+        /** Returns the bytes read for each message of a backup. */
+        long backUp() {
+            long before = disk.bytesRead();
+            try (OutgoingSnapshot source = log.openSnapshotSource(snapshot -> List.of())) {
+                assertThat(source.read(0, Integer.MAX_VALUE)).hasSizeGreaterThan((int) sent);
+            }
+            return (disk.bytesRead() - before) / sent;
+        }
+
+        List<String> names(String part) {
+            return files().list().stream().filter(name -> name.contains(part)).toList();
+        }
+    }
+
+    @ParameterizedTest(name = "{0} queues, {1} messages in an entry, {2} bytes of garbage")
+    @CsvSource({"10, 200, 0", "100, 200, 0", "1000, 200, 0", "100, 1, 0", "1000, 20, 30000"})
+    @Tag("gate")
+    void aDrainAndABackupReadAboutTheMessages(int queues, int count, int padding) {
+        Node node = new Node(queues).send(16_000 / count, count, 400, padding);
+        node.append(0, 0, OPTIONS.segmentBytes()); // seals the last segment with messages
+        node.snapshot().reclaim();
+        assertThat(node.restarted().drain()).isLessThan(800);
+        assertThat(node.restarted().backUp()).isLessThan(800);
+    }
+
+    @Test
+    @Tag("gate")
+    void aReaderOfAnUnsealedSegmentSkipsTheBlocksOfOtherQueues() {
+        Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(17 << 20), 100).send(15, 1_000, 500, 0);
+        assertThat(node.snapshot().backUp()).isLessThan(8_000);
+    }
+
+    @ParameterizedTest(name = "{0} bytes of garbage")
+    @ValueSource(ints = {0, 100_000})
+    @Tag("slow")
+    void aQueueTakesAFewBytesOfHeapInEachFileAndAllAreCounted(int padding) {
+        Node node = new Node(10_000);
+        for (int round = 0; round < 7; round++) {
+            node.send(20, 1_000, 16, padding).snapshot().reclaim();
+        }
+        long before = JvmHeap.live();
+        Node restarted = node.restarted();
+        long used = JvmHeap.live() - before;
+
+        assertThat(used).isLessThan(restarted.log.indexBytes() + (1 << 20));
+        assertThat(restarted.log.indexBytes()).isLessThan(450L * node.queues + 3 * node.sent);
+        restarted.drain();
+    }
+
+    @Test
+    void aSnapshotMovesTheLocationsOfSubscribersToDisk() {
+        Node node = new Node(20);
+        for (int entry = 0; entry < 10; entry++) {
+            long index = node.append(1_000, 8, 0);
+            for (int slot = 0; slot < 1_000; slot += 2, node.sent += 2) {
+                for (int queue = 1; queue <= node.queues; queue++) {
+                    node.log.messages().stored(queue, 1 + node.sent / 2, 1, index, slot);
+                }
+            }
+            assertThat(node.snapshot().log.indexBytes()).isLessThan(20_000);
+        }
+        assertThat(node.files().bytes(node.names(".snap").get(0)))
+                .as("a segment with a large index is sealed early")
+                .hasSizeLessThan(OPTIONS.segmentBytes());
+        Node restarted = node.restarted();
+        assertThat(restarted.log.indexBytes()).isLessThan(20_000);
+        for (long number = 0; number < node.sent; number += 2) {
+            restarted.check(1 + number / 500, 1 + number / 2, number);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void compactionOfTenThousandQueuesDoesNotWaitForTheNextRun() {
+        Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(4 << 20), 10_000);
+        node.send(1_500, 100, 400, 140_000).snapshot();
+        long before = node.log.sizeInBytes();
+        node.log.reclaim();
+        node.log.reclaim();
+        while (node.log.isReclaimingBehind()) {
+            node.log.continueReclaiming();
+        }
+        long last = node.log.firstIndex() - 1;
+        assertThat(last).isGreaterThan(1_450);
+        node.log.reclaim();
+        assertThat(node.names("log-"))
+                .as("readers of entries have a whole interval")
+                .hasSizeGreaterThan(10);
+        node.log.reclaim();
+        assertThat(node.log.sizeInBytes()).isLessThan(before / 3);
+        node.drain();
+    }
+
+    @Test
+    void theAccountReturnsToItsStartWhenTheQueuesAreDeleted() {
+        Node node = new Node(50).send(1, 0, 8, 8).snapshot();
+        long start = node.log.indexBytes();
+        node.send(40, 20, 100, 20_000).snapshot().reclaim();
+        assertThat(node.names(".offsets")).isNotEmpty();
+        LongStream.rangeClosed(1, 50).forEach(node.log.messages()::dropQueue);
+        node.send(1, 0, 8, 8).snapshot().reclaim().send(1, 0, 8, 8).snapshot();
+        assertThat(node.log.indexBytes()).isBetween(start, start + 16);
+        assertThat(node.names(".offsets")).isEmpty();
+    }
+
+    private static Node small() {
+        return new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(4096), 30)
+                .send(8, 30, 40, 0)
+                .snapshot()
+                .reclaim();
+    }
+
+    @Test
+    void damagedOffsetsAreNeverTrustedAndAreRebuilt() {
+        SimulatedDisk intact = small().files();
+        String name = "log-000000000001.offsets";
+        byte[] offsets = intact.bytes(name);
+        List<byte[]> variants = new ArrayList<>(List.of(
+                new byte[0],
+                new byte[offsets.length],
+                Arrays.copyOf(offsets, 9),
+                intact.bytes("log-000000000002.offsets")));
+        for (int at = 4; at < 28; at++) { // the counts and the first slot
+            byte[] damaged = offsets.clone();
+            damaged[at] ^= (byte) (at % 4 == 0 ? 0x80 : 1);
+            variants.add(damaged);
+        }
+        for (byte[] damaged : variants) {
+            SimulatedDisk files = intact.killed();
+            files.put(name, damaged);
+            Node node = new Node(files, OPTIONS.withSegmentBytes(4096), 30);
+            node.drain();
+            assertThat(node.reclaim().files().bytes(name)).isEqualTo(offsets);
+        }
+    }
+
+    @Test
+    void offsetsThatAnOlderReleaseLeftBehindAreDeleted() {
+        Node node = small();
+        node.files().put("carried-000000000009.offsets", new byte[20]);
+        node.files().put("notes.offsets", new byte[20]);
+        assertThat(node.restarted().names(".offsets"))
+                .containsExactly("log-000000000001.offsets", "log-000000000002.offsets", "notes.offsets");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".seg", ".idx", ".snap"})
+    void damageToABodyOrItsLocationAfterTheStartIsReported(String suffix) {
+        Node node = small().restarted();
+        String name = node.names(suffix).get(0);
+        node.files().flip(name, suffix.equals(".seg") ? 200 : node.files().bytes(name).length - 50, 1);
+        assertThatThrownBy(node::drain).isInstanceOf(CorruptLogException.class).hasMessageContaining(name);
+        assertThat(node.log.failure()).isNotNull();
+    }
+
+    @Test
+    @Tag("gate")
+    void readersFindEveryBodyWhileItsLocationMoves(@TempDir Path directory) throws Exception {
+        LogOptions options =
+                OPTIONS.withSegmentBytes(16 << 10).withMetadataCacheBytes(0).withFsync(false);
+        try (NioDirectory files = NioDirectory.open(directory)) {
+            Node node = new Node(files, options, 30).send(1, 30, 16, 0);
+            AtomicLong stored = new AtomicLong(node.sent);
+            CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
+                Random random = new Random(1);
+                for (long sent = stored.get(); sent > 0; sent = stored.get()) {
+                    long number = sent - 1 - random.nextLong(Math.min(sent, random.nextBoolean() ? 90 : 900));
+                    node.check(1 + number % 30, 1 + number / 30, number);
+                }
+            });
+            try {
+                for (int round = 0; round < 100; round++) {
+                    stored.set(node.send(1, 30, 16, 4_000).sent);
+                    node.snapshot().log.reclaim();
+                }
+            } finally {
+                stored.set(0);
+            }
+            try {
+                reader.get();
+            } finally {
+                node.log.close();
+            }
+        }
+    }
+
+    /** Stores locations in snapshots and summaries, compacts, and writes offsets. After a full disk it goes on. */
+    private static void runWorkload(SimulatedDisk files, AtomicLong published) {
+        Node node = new Node(files, OPTIONS.withSegmentBytes(4096), 30);
+        for (int round = 0; round < 10; round++) {
+            try {
+                published.set((round < 4 ? node.send(1, 30, 40, 0) : node.send(1, 30, 8, 1_500)).snapshot().sent);
+            } catch (NoSpaceException full) {
+                node.drain();
+            }
+            node.reclaim().drain();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POWER_CUT", "IO_ERROR", "NO_SPACE", "SHORT_WRITE"})
+    @Tag("campaign")
+    void everyQueueKeepsItsBodiesAfterAFaultAtAnyOperation(Fault fault) {
+        var reference = new SimulatedDisk();
+        runWorkload(reference, new AtomicLong());
+        assertThat(reference.list()).contains("log-000000000001.offsets", "carried-000000000001.offsets");
+        for (long n = 1; n <= reference.operations(); n++) {
+            SimulatedDisk files = new SimulatedDisk().faultIn(n, fault);
+            var published = new AtomicLong();
+            try {
+                runWorkload(files, published);
+            } catch (SimulatedDisk.PowerCut | LogException stopped) {
+                assertThat(stopped).isNotInstanceOf(CorruptLogException.class);
+            }
+            files.faultIn(0, fault);
+            var random = new Random(n);
+            for (IntPredicate survives : List.<IntPredicate>of(i -> false, i -> true, i -> random.nextBoolean())) {
+                Node found = new Node(files.crash(survives), OPTIONS.withSegmentBytes(4096), 30);
+                assertThat(found.sent).as("%s at operation %d", fault, n).isGreaterThanOrEqualTo(published.get());
+                found.drain();
+                found.reclaim().restarted().drain();
+            }
+        }
+    }
+}
