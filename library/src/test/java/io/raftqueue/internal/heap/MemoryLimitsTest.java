@@ -24,6 +24,7 @@ class MemoryLimitsTest {
             "fetchedMessages",
             "unstoredLogIndex",
             "httpBodies",
+            "connectionsInFullHeap",
             "largeBatches",
             "largestBatch");
 

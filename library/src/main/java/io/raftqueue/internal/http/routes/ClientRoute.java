@@ -29,7 +29,7 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
     private static final int COPIES = 2;
 
     /** The heap of each queue that a request watches, with its entry among the waiters. */
-    private static final long WATCH_BYTES = 500;
+    private static final long WATCH_BYTES = 700;
 
     private static final String BYTES = "application/octet-stream";
 

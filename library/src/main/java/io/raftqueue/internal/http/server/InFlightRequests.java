@@ -7,6 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.xnio.XnioExecutor;
@@ -31,6 +32,7 @@ public final class InFlightRequests {
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
+    private final AtomicBoolean responsesNeedMemory = new AtomicBoolean();
 
     private final AtomicLongArray responseCounts = new AtomicLongArray(600);
 
@@ -55,7 +57,11 @@ public final class InFlightRequests {
 
     private void checkAll() {
         long now = System.nanoTime();
+        boolean dropsSlowReaders = responsesNeedMemory.getAndSet(false);
         for (Call call : calls) {
+            if (dropsSlowReaders) {
+                call.dropIfSlow(now);
+            }
             call.check(now);
         }
         waits.shed();
@@ -120,10 +126,9 @@ public final class InFlightRequests {
         return closing;
     }
 
-    /** Drops responses that clients are reading too slowly. Called when a response cannot get memory. */
+    /** Lets the next check drop the responses that clients are reading too slowly. Called when a response cannot get memory. */
     void evictSlowReaders() {
-        long now = System.nanoTime();
-        calls.forEach(call -> call.dropIfSlow(now));
+        responsesNeedMemory.set(true);
     }
 
     /**
