@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a queue. They are replicated and apply on all members.
  *
- * <p>This record gains no further components. {@link RaftQueue#settings()} and {@link RaftQueue#changeSettings} reach
- * every setting by name, including later ones, which a change through this record leaves as they are. The settings added
+ * <p>This record gains no further components. {@link RaftQueue#settings()} and {@link RaftQueue#set} reach every
+ * setting, including later ones, which a change through this record leaves as they are. The settings added
  * in 0.3.0 require all members to run it.
  *
  * @param maxMessages the maximum number of ready, leased and delayed messages, beyond which sends fail with

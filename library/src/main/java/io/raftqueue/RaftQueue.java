@@ -3,6 +3,7 @@ package io.raftqueue;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #send(Object)} stores a message. {@link SendOptions} add an idempotency key, a group or a delay.
  *   <li>{@link #subscribe(int, Handler)} processes messages, retries failures, and dead-letters those that keep failing.
  *   <li>{@link #take()} removes the next message, if losing it in a crash is acceptable.
- *   <li>{@link #configure} sets limits, the lease duration and the retry backoff.
+ *   <li>{@link #set} sets limits, the lease duration and the retry backoff.
  *   <li>{@link #close()} lets running handlers finish.
  * </ul>
  *
  * <p><b>The others</b> are batches ({@link #sendAll(Collection)}, {@link #poll(int, Duration)}), leases that the
- * program settles itself ({@link #lease()}), named messages ({@link #submit}, {@link #cancel}), operations
+ * program settles itself ({@link #lease()}), named messages ({@link #submit}, {@link #cancel(String)}), job status ({@link #outcome}), operations
  * ({@link #size()}, {@link #inspect}, {@link #deadLetters()}, {@link #purge()}), and variants that end in {@code Async}
  * and return a future.
  *
@@ -141,7 +142,8 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /**
      * Like {@link #send(Object, SendOptions)}, but also reports whether the message was stored, was a duplicate, or met
-     * another with its name. Requires all members to run 0.3.0 or later.
+     * another with its name. Prefer {@code send} if the id is enough.
+     * Requires all members to run 0.3.0 or later.
      *
      * @since 0.3.0
      */
@@ -252,7 +254,7 @@ public interface RaftQueue<T> extends AutoCloseable {
      * the wait. Waiting takes no thread and writes nothing.
      *
      * <pre>{@code
-     * orders.changeSettings(Map.of("keepOutcomes", "1h"));
+     * orders.set(SettingKey.KEEP_OUTCOMES.to(Duration.ofHours(1)));
      * long id = orders.send(new Order("A-4", 990));
      * MessageOutcome outcome = orders.outcomeAsync(id, Duration.ofSeconds(1)).get();
      * System.out.println(outcome.state() + " " + outcome.result(String.class));
@@ -290,7 +292,7 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /**
      * Removes and returns the head, or returns null if the queue is empty cluster-wide. Delivery is at-most-once: if
-     * the response is lost, the message may be lost with it.
+     * the response is lost, the message may be lost with it. Prefer {@link #subscribe(int, Handler)} unless that is acceptable.
      */
     @Nullable
     T poll();
@@ -303,7 +305,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     @Nullable
     T poll(Duration wait) throws InterruptedException;
 
-    /** Like {@link #poll(Duration)}, but waits indefinitely, even while there is no leader. */
+    /** Like {@link #poll(Duration)}, but waits indefinitely, even while there is no leader. For work that must not be lost, prefer {@link #subscribe(int, Handler)}. */
     T take() throws InterruptedException;
 
     /**
@@ -321,6 +323,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     /**
      * Leases the head, waiting indefinitely for a message. Other consumers do not receive the message until the lease
      * (visibility timeout) expires. Acknowledging the message removes it; if the consumer crashes, it is redelivered.
+     * Prefer {@link #subscribe(int, Handler)}, which also extends the lease and settles the message.
      */
     default Delivery<T> lease() throws InterruptedException {
         throw new UnsupportedOperationException("lease");
@@ -362,7 +365,7 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /**
      * Atomically settles up to 1,000 deliveries by receipt, including deliveries made by another node or to a process
-     * that has crashed. Safe to retry.
+     * that has crashed. Safe to retry. With the {@link Delivery} at hand, prefer its methods.
      *
      * @return the receipts of stale deliveries, which were skipped; see {@link StaleDeliveryException}
      * @throws IllegalArgumentException if a receipt is not from this cluster
@@ -405,7 +408,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Permanently deletes a message, unless it is leased.
+     * Permanently deletes a message, unless it is leased. To stop a job that may be running, prefer {@link #cancel(long)}.
      *
      * @return false if the message is leased or does not exist
      */
@@ -468,8 +471,26 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Updates this queue's settings on all members, creating the queue if necessary. Only the changed settings are
-     * sent, so concurrent changes to other settings are preserved.
+     * Changes settings of this queue on all members, together or not at all, and creates the queue if necessary. Other settings
+     * stay as they are. Safe to retry.
+     *
+     * <pre>{@code orders.set(SettingKey.MAX_DELIVERIES.to(5), SettingKey.LEASE.to(Duration.ofMinutes(2)));}</pre>
+     *
+     * @param changes if several name one setting, the last wins
+     * @throws IllegalArgumentException if a value is out of range, the settings contradict each other, or the dead-letter queue does not exist
+     * @since 0.6.0
+     */
+    default void set(SettingKey.Change... changes) {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (SettingKey.Change change : changes) {
+            values.put(change.name(), change.value());
+        }
+        changeSettings(values);
+    }
+
+    /**
+     * Like {@link #set}, for a new value that depends on the current one. Otherwise prefer {@code set}, which reaches all
+     * settings. Only the changed settings are sent, so concurrent changes to other settings are preserved.
      */
     default void configure(UnaryOperator<QueueSettings> change) {
         throw new UnsupportedOperationException("configure");
@@ -488,7 +509,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Like {@link #configure}, with the names and values of the command line:
+     * For settings that come as text; in code, prefer {@link #set}. It takes the names and values of the command line:
      * {@code changeSettings(Map.of("lease", "5m", "maxDeliveries", "3"))}. The settings change together or not at all.
      * An empty value unsets an optional setting, such as {@code rateLimit}.
      *
@@ -522,7 +543,8 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /**
      * Returns up to {@code limit} ready messages by priority and then by id, without removing them. That is the order of
-     * delivery, unless tenants take turns. Includes messages that are blocked by their group. Messages that cannot be decoded are skipped with a logged warning.
+     * delivery, unless tenants take turns. Includes messages that are blocked by their group; for other states
+     * and for paging, prefer {@link #inspect}. Messages that cannot be decoded are skipped with a logged warning.
      *
      * @throws CodecException with the first message, if none can be decoded
      */
@@ -611,7 +633,9 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Returns a {@link BlockingQueue} view of this queue. {@link io.raftqueue.internal.node.QueueView} lists the
+     * Returns a {@link BlockingQueue} view of this queue. It is for code that expects that interface, and delivers at most
+     * once; in new code, prefer {@link #send(Object)} and {@link #subscribe(int, Handler)}.
+     * {@link io.raftqueue.internal.node.QueueView} lists the
      * supported operations.
      */
     BlockingQueue<T> asBlockingQueue();

@@ -262,7 +262,7 @@ class EffectsTest {
 
     /** The methods that need no row, by the reason. */
     private static final Map<String, String> OTHER_METHODS = Map.of(
-            "they change settings", "configure changeSettings extendTimeToLive",
+            "they change settings", "set configure changeSettings extendTimeToLive",
             "they list what the queue itself has",
                     "size total peek browse browseMoved inspect tenants consumers settings subscriptions redrives",
             "they need a receipt or a redrive of this queue", "ack settle cancelRedrive",

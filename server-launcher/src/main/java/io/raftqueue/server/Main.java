@@ -73,6 +73,7 @@ public final class Main {
         var queue = new CommandLine(new ServeCommand(environment));
         SingleCommandLine.ALL.forEach(queue::addSubcommand);
         queue.getCommandSpec().version(version());
+        CommandOverview.install(queue);
         return configured(queue);
     }
 

@@ -15,21 +15,7 @@ import picocli.CommandLine.Mixin;
         sortOptions = false,
         customSynopsis = {
             "queue -id=NAME [-leader | -paddr=HOST:PORT | -members=...] [FLAGS]",
-            "       queue certs -cluster=NAME ID=HOST ...",
-            "       queue token NAME ROLES [QUEUES]",
-            "       queue status [HOST:PORT] [--watch]",
-            "       queue members [add ID HOST:PORT | remove ID | lead ID]",
-            "       queue backup [FILE|DIR|-]",
-            "       queue restore FILE DIR",
-            "       queue demo [--once] [-transport=NAME]",
-            "       queue log verify|dump DIR",
-            "       queue recover|export DIR",
-            "       queue import [--to=QUEUE] < lines.json",
-            "       queue send|receive|peek|tail|search|work|outcome QUEUE ...",
-            "       queue list|set|dead|errors|requeue|move|purge|delete ...",
-            "       queue edit|release|remove QUEUE ID, queue consumers|tenants QUEUE",
-            "       queue subscribe|unsubscribe TOPIC QUEUE, queue subscriptions TOPIC",
-            "       queue context|completion"
+            "       queue COMMAND [ARGUMENTS]; queue COMMAND -h describes it"
         },
         description = "Run a node of RaftQueue, a durable FIFO queue replicated with Raft, with HTTP and JMX "
                 + "interfaces.",

@@ -68,4 +68,23 @@ class CommandPagesTest {
         command.getSubcommands().values().forEach(subcommand -> names.addAll(options(subcommand)));
         return names;
     }
+
+    @Test
+    void theHelpListsEveryCommandBeforeTheFlags() {
+        CommandLine queue = Main.commandLine(Map.of());
+        List<String> listed = queue.getUsageMessage()
+                .lines()
+                .takeWhile(line -> !line.startsWith("Flags"))
+                .filter(line -> line.matches(" {2}[a-z].*"))
+                .map(line -> line.replaceFirst(" {2}(\\S+).*", "$1"))
+                .toList();
+
+        assertThat(listed)
+                .startsWith("demo", "send")
+                .containsExactlyInAnyOrderElementsOf(queue.getSubcommands().values().stream()
+                        .filter(command ->
+                                !command.getCommandSpec().usageMessage().hidden())
+                        .map(CommandLine::getCommandName)
+                        .toList());
+    }
 }

@@ -18,6 +18,7 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
+import io.raftqueue.SettingKey;
 import io.raftqueue.Settlement;
 import io.raftqueue.Subscription;
 import io.raftqueue.TakenMessages;
@@ -281,6 +282,7 @@ final class ClientOperations {
                         "changeSettings",
                         s -> s.queue.changeSettings(Map.of("tenantMaxLeased", "7")),
                         "tenantMaxLeased=7"),
+                action("set", s -> s.queue.set(SettingKey.TENANT_MAX_LEASED.to(7)), "tenantMaxLeased=7"),
                 action("extendTimeToLive", s -> s.queue.extendTimeToLive(LONG.multipliedBy(3)), "timeToLive=3h"),
                 action(
                         "addSubscription",
