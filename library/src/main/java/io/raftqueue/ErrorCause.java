@@ -53,7 +53,8 @@ public final class ErrorCause implements Serializable {
     }
 
     /**
-     * Returns the tenant of {@link ErrorCode#TENANT_FULL} or {@link ErrorCode#TENANT_HEAP_FULL}. It is null for other codes, for
+     * Returns the tenant of {@link ErrorCode#TENANT_FULL}, {@link ErrorCode#TENANT_HEAP_FULL} or
+     * {@link ErrorCode#TENANT_DISK_FULL}. It is null for other codes, for
      * the messages without a tenant, which count as one tenant, and if an older server did not name it.
      */
     public @Nullable String tenant() {

@@ -20,7 +20,7 @@ public enum ErrorCode {
     QUEUE_HEAP_FULL,
     /** The tenant has used up its share of the node's heap. Other tenants can still send. */
     TENANT_HEAP_FULL,
-    /** The heap of the JVM is nearly full. */
+    /** The heap has no room, and the queue of the request is not to blame. */
     HEAP_FULL,
     /** The queue has used up its share of the idempotency keys. */
     TOO_MANY_KEYS,
@@ -32,6 +32,10 @@ public enum ErrorCode {
     OVERLOADED,
     /** The client has exceeded the request rate of its token. */
     TOO_OFTEN,
+    /** The queue has used up its share of the disk. Smaller queues can still grow. */
+    QUEUE_DISK_FULL,
+    /** The tenant has used up its share of the disk. Other tenants can still send. */
+    TENANT_DISK_FULL,
     /** Disk space is low. */
     STORAGE_FULL,
     /** A message, result or batch exceeds a size limit. */

@@ -16,4 +16,13 @@ public final class StorageFullException extends RaftQueueException {
     public StorageFullException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, ErrorCause.of(ErrorCode.STORAGE_FULL), message, cause);
     }
+
+    /**
+     * Creates an exception with the given {@link #errorCause} and detail message.
+     *
+     * @since 0.6.0
+     */
+    public StorageFullException(ErrorCause errorCause, String message) {
+        super(Retry.NOT_APPLIED, errorCause, message, null);
+    }
 }

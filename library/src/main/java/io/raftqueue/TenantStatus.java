@@ -36,8 +36,8 @@ public interface TenantStatus {
     String throttledBy();
 
     /**
-     * Returns why its sends are refused now: {@code tenantMaxMessages}, or {@code heap} if it has used up its share of the
-     * heap of the node that answered. Null if neither applies.
+     * Returns why its sends are refused now: {@code tenantMaxMessages}, {@code heap} if it has used up its share of the
+     * heap, or {@code disk} for its share of the disk. Null if none applies.
      */
     @Nullable
     String refusedBy();

@@ -147,9 +147,14 @@ final class QueueHealth {
 
     private static List<String> describeRefused(String queue, List<TenantStats> largest) {
         return largest.stream()
-                .filter(tenant -> tenant.isAt(TenantStats.AT_MAX_MESSAGES | TenantStats.AT_HEAP_LIMIT))
+                .filter(tenant -> tenant.isAt(
+                        TenantStats.AT_MAX_MESSAGES | TenantStats.AT_HEAP_LIMIT | TenantStats.AT_DISK_LIMIT))
                 .map(tenant -> tenant.name() + " of queue " + queue + ", by "
-                        + (tenant.isAt(TenantStats.AT_MAX_MESSAGES) ? "tenantMaxMessages" : "its share of the heap"))
+                        + (tenant.isAt(TenantStats.AT_MAX_MESSAGES)
+                                ? "tenantMaxMessages"
+                                : tenant.isAt(TenantStats.AT_HEAP_LIMIT)
+                                        ? "its share of the heap"
+                                        : "its share of the disk"))
                 .toList();
     }
 

@@ -27,7 +27,7 @@ final class RefusedTenants {
         ErrorCause cause = refusal.errorCause();
         return switch (cause.code()) {
             case TENANT_FULL -> cause.tenant() != null || OutboxRow.tenantKey(row.options()) == null;
-            case TENANT_HEAP_FULL -> true;
+            case TENANT_HEAP_FULL, TENANT_DISK_FULL -> true;
             default -> false;
         };
     }

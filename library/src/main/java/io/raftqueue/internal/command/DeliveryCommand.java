@@ -169,21 +169,25 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         public Lease withMax(int messages) {
-            return with(messages, trackedOnly);
+            return with(messages, consumer, trackedOnly);
         }
 
         public Lease asTrackedOnly() {
-            return with(max, true);
+            return with(max, consumer, true);
         }
 
-        private Lease with(int messages, boolean onlyTracked) {
+        public Lease withoutConsumer() {
+            return with(max, null, trackedOnly);
+        }
+
+        private Lease with(int messages, @Nullable String name, boolean onlyTracked) {
             return new Lease(
                     queue,
                     messages,
                     maxBytes,
                     leaseMillis,
                     secret,
-                    consumer,
+                    name,
                     multiRun,
                     epochMillis,
                     forWorker,

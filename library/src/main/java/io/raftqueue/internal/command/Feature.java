@@ -43,6 +43,8 @@ public enum Feature {
     TENANTS(CommandCodec.LEVEL_9),
     TOPICS(CommandCodec.LEVEL_9),
     OUTCOMES(CommandCodec.LEVEL_9),
+    /** A lease can pass over the untracked messages. */
+    TRACKED_LEASES(CommandCodec.LEVEL_9),
     /** A release may have a delay. */
     DELAYED_RELEASES(CommandCodec.LEVEL_9),
     /** The state knows the sizes of large payloads. */

@@ -30,6 +30,9 @@ public record TenantStats(
     /** The node that answered refuses its sends for lack of heap. Not replicated. */
     public static final int AT_HEAP_LIMIT = 8;
 
+    /** The node that answered refuses its sends for lack of disk space. Not replicated. */
+    public static final int AT_DISK_LIMIT = 16;
+
     /** Returns the number of its messages in any state. */
     public long total() {
         return ready + leased + delayed + dead;

@@ -40,8 +40,8 @@ public record MemoryLimits(long heap) {
     }
 
     /**
-     * Tracked messages, idempotency keys and the records of settled deliveries and recent takes, plus requests in
-     * flight. Above this limit, sends that add a tracked message or a key to a large queue are rejected.
+     * Queues, tracked messages, idempotency keys, the records that make retries safe, and the log's
+     * index. Above this limit, sends that add a tracked message or a key to a large queue are rejected.
      */
     public long stateForSends() {
         return heap / 2;
@@ -55,6 +55,16 @@ public record MemoryLimits(long heap) {
     /** What the state may reach through queues that hold little of it, after the large ones have been stopped. */
     public long stateWithReserve() {
         return heap / 16 * 11;
+    }
+
+    /** Beyond {@link #stateWithReserve}: the few leases that each queue may hold, however full the heap is. */
+    public long leaseReserve() {
+        return heap / 64;
+    }
+
+    /** The log's index, which is part of the state's account. Near this limit, the longest queues refuse all sends. */
+    public long logIndex() {
+        return heap / 4;
     }
 
     /**

@@ -10,6 +10,11 @@ package io.raftqueue.internal.heap;
  * @param factor at least 1. A larger one gives a lone user more, and leaves less to those that follow
  */
 public record ShareRule(int factor) {
+    private static final int MARGIN_DIVISOR = 64;
+
+    /** Above the limit on queues, so that equal queues which fill a resource together do not count as tiny. */
+    private static final int TINY_DIVISOR = 16_384;
+
     public ShareRule {
         if (factor < 1) {
             throw new IllegalArgumentException("the factor must be at least 1, but is " + factor);
@@ -34,5 +39,15 @@ public record ShareRule(int factor) {
     /** Whether a user may add {@code more}. The other arguments are those of {@link #room}, before the addition. */
     public boolean allows(long held, long more, long remaining) {
         return more <= room(held, remaining);
+    }
+
+    /**
+     * Like {@link #room}, but the last 1/64 of the resource is only for users that hold next to nothing. Thousands of equal
+     * users would otherwise leave less than a measured resource fluctuates.
+     *
+     * @param capacity the size of the whole resource
+     */
+    public long roomWithMargin(long held, long remaining, long capacity) {
+        return room(held, held <= capacity / TINY_DIVISOR ? remaining : remaining - capacity / MARGIN_DIVISOR);
     }
 }

@@ -9,29 +9,28 @@ import io.raftqueue.internal.net.PeerMessage.MemberReport;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
-/** Tells the other members this node's format level and applied index. Owned by the Raft thread. */
+/** Tells the other members this node's format level, applied index and capacity. Owned by the Raft thread. */
 final class MemberReports {
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final UUID self;
     private final Consensus consensus;
     private final Peers peers;
-    private final LongSupplier appliedIndex;
+    private final Membership.Replica replica;
     private boolean sent;
     private long sentAt;
     private long indexSentToLeader;
 
-    MemberReports(UUID self, Consensus consensus, Peers peers, LongSupplier appliedIndex) {
+    MemberReports(UUID self, Consensus consensus, Peers peers, Membership.Replica replica) {
         this.self = self;
         this.consensus = consensus;
         this.peers = peers;
-        this.appliedIndex = appliedIndex;
+        this.replica = replica;
     }
 
     MemberReport current() {
-        return new MemberReport(CommandCodec.LEVEL, appliedIndex.getAsLong());
+        return new MemberReport(CommandCodec.LEVEL, replica.appliedIndex(), replica.heapBytes(), replica.diskSpace());
     }
 
     /** Reports to all members at each interval. A learner also reports any progress to the leader, which awaits it. */
@@ -39,9 +38,9 @@ final class MemberReports {
         Configuration configuration = consensus.configuration();
         UUID leader = consensus.leader(); // a learner's configuration may not contain the leader yet
         boolean due = !sent || now - sentAt >= INTERVAL_NANOS;
-        boolean progressed = consensus.role() == RaftRole.LEARNER && appliedIndex.getAsLong() != indexSentToLeader;
+        boolean progressed = consensus.role() == RaftRole.LEARNER && replica.appliedIndex() != indexSentToLeader;
         if ((due || progressed) && leader != null && !leader.equals(self)) {
-            indexSentToLeader = appliedIndex.getAsLong();
+            indexSentToLeader = replica.appliedIndex();
             peers.send(leader, current());
         }
         if (due) {

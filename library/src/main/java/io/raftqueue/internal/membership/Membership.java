@@ -57,6 +57,15 @@ public final class Membership {
 
         long appliedIndex();
 
+        /** Returns the size of the heap that this node may use. */
+        long heapBytes();
+
+        /** Returns the smallest heap that can hold the current state. */
+        long neededHeapBytes();
+
+        /** Returns this node's free bytes above its disk watermark. */
+        long diskSpace();
+
         boolean storesNothing();
     }
 
@@ -76,6 +85,7 @@ public final class Membership {
     private final FormatLevels formats;
     private final MemberLevels levels;
     private final MemberReports reports;
+    private final MemberHeaps heaps;
     private final Rejections rejections;
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
@@ -127,9 +137,10 @@ public final class Membership {
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
         this.formats = new FormatLevels(self.incarnation());
         this.levels = new MemberLevels(peers);
-        this.reports = new MemberReports(self.incarnation(), consensus, peers, replica::appliedIndex);
-        this.changes =
-                new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability, peers, formats);
+        this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
+        this.heaps = new MemberHeaps(self.name(), replica);
+        this.changes = new MembershipChanges(
+                self, consensus, this::sendHello, this::respond, reachability, peers, formats, heaps);
         this.rejections = new Rejections(consensus, peers);
     }
 
@@ -157,6 +168,10 @@ public final class Membership {
 
     public Rejections rejections() {
         return rejections;
+    }
+
+    public MemberHeaps heaps() {
+        return heaps;
     }
 
     public PeerHealth health() {
@@ -213,7 +228,8 @@ public final class Membership {
         levels.onMessage(e.sender(), e.senderAddress());
         PeerMessage message = e.message();
         if (message instanceof Hello hello) {
-            if (e.clusterId() != null && e.clusterId().equals(cluster.id())) { // a member may be probing for the level
+            // A member may be probing for the level, or a leader may be about to add this node.
+            if (e.clusterId() != null && (cluster.id() == null || e.clusterId().equals(cluster.id()))) {
                 peers.send(e.senderAddress(), e.sender(), reports.current());
             }
             peers.send(e.senderAddress(), e.sender(), helloResponse(knows(e), hello.probedAddress()));
@@ -242,10 +258,12 @@ public final class Membership {
     }
 
     private void onReport(Envelope e, MemberReport report, long now) {
+        heaps.onReport(e.sender(), report.heapBytes());
         if (Objects.equals(e.clusterId(), cluster.id()) && consensus.member(e.sender()) != null) {
             levels.onStated(e.sender(), report.formatLevel());
             updateFormatLevels(consensus.configuration());
             changes.onReport(e.sender(), report.appliedIndex(), now);
+            replica.received(e.sender(), report);
         }
     }
 

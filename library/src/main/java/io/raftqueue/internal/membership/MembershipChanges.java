@@ -56,6 +56,7 @@ final class MembershipChanges {
     private final Reachability reachability;
     private final Peers peers;
     private final FormatLevels formats;
+    private final MemberHeaps heaps;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
      * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
@@ -83,7 +84,8 @@ final class MembershipChanges {
             Responder responder,
             Reachability reachability,
             Peers peers,
-            FormatLevels formats) {
+            FormatLevels formats,
+            MemberHeaps heaps) {
         this.self = self;
         this.consensus = consensus;
         this.hello = hello;
@@ -91,6 +93,7 @@ final class MembershipChanges {
         this.reachability = reachability;
         this.peers = peers;
         this.formats = formats;
+        this.heaps = heaps;
     }
 
     private boolean isLeader() {
@@ -257,6 +260,10 @@ final class MembershipChanges {
             return inUse;
         }
         if (!wanted.voter()) {
+            String tooSmall = heaps.objection(wanted, current());
+            if (tooSmall != null) {
+                return conflict(tooSmall);
+            }
             int level = peers.formatLevelAt(request.raftAddress());
             if (level == 0 && now - task.since < LEVEL_WAIT_NANOS && now - task.deadline < 0) {
                 return null;
@@ -401,7 +408,7 @@ final class MembershipChanges {
         }
     }
 
-    /** Promotes the learners that have caught up and can read the log, one at a time. */
+    /** Promotes the learners that have caught up, can read the log and can hold the state, one at a time. */
     private void promote(long now) {
         learners.keySet()
                 .removeIf(id -> current().member(id) == null || current().isVoter(id));
@@ -410,6 +417,7 @@ final class MembershipChanges {
             if (!m.voter()
                     && catchUpOf(m.incarnation(), now).advance(f, consensus.commitIndex(), now)
                     && formats.lastKnown(m) >= formats.required()
+                    && heaps.objection(m, current()) == null
                     && consensus.configurationCommitted()) {
                 change(
                         current().with(new Member(m.id(), m.incarnation(), m.raftAddress(), m.httpAddress(), true)),

@@ -340,19 +340,27 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * States the highest format level that the sender reads, and the last entry that it has applied.
+     * States the highest format level that the sender reads, the last entry that it has applied, the size of its heap, and
+     * its free disk space above the watermark.
      *
      * <p>Releases up to 0.5.0 close the connection at an unknown tag, and a receiver may be rolled back to one of them while
      * a message is queued. So this message has no tag of its own. It travels as an {@link AdminResponse} to a request that
      * nobody makes, which every release reads and ignores.
      */
-    record MemberReport(int formatLevel, long appliedIndex) implements PeerMessage {
+    record MemberReport(int formatLevel, long appliedIndex, long heapBytes, long diskSpace) implements PeerMessage {
+        /** The largest size that a report can state. A JVM without a limit on its heap has a larger one. */
+        public static final long MAX_BYTES = 1L << 59;
+
         private static final long REQUEST_ID = -1;
-        private static final Pattern TEXT = Pattern.compile("level=([1-9]\\d{0,2}) applied=(0|[1-9]\\d{0,17})");
+        private static final String NUMBER = "(0|[1-9]\\d{0,17})";
+        private static final Pattern TEXT =
+                Pattern.compile("level=([1-9]\\d{0,2}) applied=" + NUMBER + " heap=" + NUMBER + " disk=" + NUMBER);
 
         AdminResponse wrap() {
             return new AdminResponse(
-                    REQUEST_ID, AdminResponse.Status.TRY_AGAIN, "level=" + formatLevel + " applied=" + appliedIndex);
+                    REQUEST_ID,
+                    AdminResponse.Status.TRY_AGAIN,
+                    "level=" + formatLevel + " applied=" + appliedIndex + " heap=" + heapBytes + " disk=" + diskSpace);
         }
 
         /** Returns the report in this response, or the response itself if it carries none. */
@@ -361,7 +369,11 @@ public sealed interface PeerMessage {
             return response.requestId == REQUEST_ID
                             && response.outcome == AdminResponse.Status.TRY_AGAIN
                             && fields.matches()
-                    ? new MemberReport(Integer.parseInt(fields.group(1)), Long.parseLong(fields.group(2)))
+                    ? new MemberReport(
+                            Integer.parseInt(fields.group(1)),
+                            Long.parseLong(fields.group(2)),
+                            Long.parseLong(fields.group(3)),
+                            Long.parseLong(fields.group(4)))
                     : response;
         }
     }

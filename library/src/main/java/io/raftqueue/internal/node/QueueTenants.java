@@ -51,7 +51,9 @@ final class QueueTenants {
                         : tenant.isAt(TenantStats.AT_RATE_LIMIT) ? "tenantRateLimit" : null,
                 tenant.isAt(TenantStats.AT_MAX_MESSAGES)
                         ? "tenantMaxMessages"
-                        : tenant.isAt(TenantStats.AT_HEAP_LIMIT) ? "heap" : null);
+                        : tenant.isAt(TenantStats.AT_HEAP_LIMIT)
+                                ? "heap"
+                                : tenant.isAt(TenantStats.AT_DISK_LIMIT) ? "disk" : null);
     }
 
     /** Each step is a command of its own, so that other tenants and queues are served in between. */

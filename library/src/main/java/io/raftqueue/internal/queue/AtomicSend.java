@@ -424,7 +424,8 @@ final class AtomicSend {
         String key = message.key();
         Long content = key == null ? null : target.newKeys.get(key);
         if (key != null && content != null) {
-            batch.sends.addKey(queue, key, content, outcome.id(), batch.time);
+            batch.sends.addKey(
+                    queue, key, TenantRules.nameOf(message, queues.rules()), content, outcome.id(), batch.time);
         }
         return outcome;
     }

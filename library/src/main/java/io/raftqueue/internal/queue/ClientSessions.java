@@ -28,6 +28,9 @@ final class ClientSessions {
      */
     static final int MAX_WEIGHT = 50_000;
 
+    private static final int SESSION_BYTES = 150;
+    private static final int BYTES_PER_WEIGHT = 64;
+
     /** The results of the commands at positions {@code from} to {@code from + length - 1}. */
     private record Run(int from, int length, Result first) {}
 
@@ -47,6 +50,10 @@ final class ClientSessions {
     private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     private int weight;
+
+    long heapBytes() {
+        return (long) SESSION_BYTES * sessions.size() + (long) BYTES_PER_WEIGHT * weight;
+    }
 
     /** Returns the command's original result or a rejection, or null if the command should be applied now. */
     @Nullable

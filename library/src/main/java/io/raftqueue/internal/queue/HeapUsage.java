@@ -1,18 +1,21 @@
 package io.raftqueue.internal.queue;
 
-import java.util.Map;
-
 /**
- * The heap bytes of a {@link QueueState} on this member.
+ * The heap bytes of a {@link QueueState} on this member, without its outcomes.
  *
  * @param ofQueues the messages, groups, names and idempotency keys of all queues
  * @param shared what no single queue is responsible for, such as the records that make retries safe. It is bounded
- * @param byQueue the part of {@code ofQueues} for each queue that has enough to be listed
- * @param byTenant for those queues, the part of their largest tenants; the empty name stands for messages without one
+ * @param queues the number of queues
  */
-public record HeapUsage(
-        long ofQueues, long shared, Map<String, Long> byQueue, Map<String, Map<String, Long>> byTenant) {
+public record HeapUsage(long ofQueues, long shared, int queues) {
+    /** What a queue takes whatever its content: its part of the state, and its stats, history, handle and MBean. */
+    public static final int QUEUE_BYTES = 4_500;
+
+    public long fixed() {
+        return (long) QUEUE_BYTES * queues;
+    }
+
     public long total() {
-        return ofQueues + shared;
+        return ofQueues + shared + fixed();
     }
 }

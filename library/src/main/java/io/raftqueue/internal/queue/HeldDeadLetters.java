@@ -12,6 +12,8 @@ final class HeldDeadLetters {
     /** Bounds the memory. Beyond it, a search no longer resumes where the last one ended. */
     private static final int MAX_GROUPS = 10_000;
 
+    private static final int GROUP_BYTES = 88;
+
     /** The id of each group's first dead letter that stays. */
     private final Map<Long, Long> firstByGroup = new TreeMap<>();
 
@@ -52,5 +54,9 @@ final class HeldDeadLetters {
         if (leading && firstByGroup.size() <= MAX_GROUPS) {
             end = message.id + 1;
         }
+    }
+
+    long heapBytes() {
+        return (long) GROUP_BYTES * firstByGroup.size();
     }
 }

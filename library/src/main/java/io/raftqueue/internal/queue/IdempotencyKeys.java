@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +34,9 @@ final class IdempotencyKeys {
     /** Keys that expired less long ago are left to the entries that a busy cluster writes anyway. */
     private static final long OVERDUE_MILLIS = 1_000;
 
+    /** The objects that hold the keys of one queue. */
+    private static final int TABLE_BYTES = 320;
+
     private record Hashed(long queueUid, String key, UUID hash) {}
 
     /** The keys of one queue, each with its send time. */
@@ -53,9 +55,28 @@ final class IdempotencyKeys {
         /** When the oldest key expires. Changes only while this is not in {@link #byExpiry}. */
         private long nextExpiry;
 
+        /** Null while no key has a tenant. */
+        private @Nullable TenantKeys tenants;
+
+        /** Its part of {@link IdempotencyKeys#heapBytes}. */
+        private long measuredBytes;
+
         QueueKeys(long uid, KeyTable table) {
             this.uid = uid;
             this.table = table;
+        }
+
+        void onRemoved(int keys) {
+            if (tenants != null) {
+                tenants.removeOldest(keys);
+                tenants = tenants.hasTenants() ? tenants : null;
+            }
+        }
+
+        long heapBytes() {
+            return table.size() == 0
+                    ? 0
+                    : TABLE_BYTES + table.heapBytes() + (tenants == null ? 0 : tenants.heapBytes());
         }
 
         /** Returns the time up to which keys have expired. */
@@ -85,6 +106,7 @@ final class IdempotencyKeys {
             Comparator.comparingLong((QueueKeys keys) -> keys.nextExpiry).thenComparingLong(keys -> keys.uid));
 
     private int size;
+    private long heapBytes;
 
     IdempotencyKeys(Queues queues) {
         this.queues = queues;
@@ -105,9 +127,39 @@ final class IdempotencyKeys {
         return last.hash();
     }
 
-    /** Reports the heap bytes of each queue that has keys. */
-    void forEachHeapUsage(ObjLongConsumer<String> usage) {
-        byQueue.values().forEach(keys -> usage.accept(keys.queue, keys.table.heapBytes()));
+    /** Returns the heap bytes of the keys of all queues. */
+    long heapBytes() {
+        return heapBytes + legacyKeys.heapBytes();
+    }
+
+    long heapBytes(QueueData queue) {
+        QueueKeys keys = byQueue.get(queue.uid());
+        return keys == null ? 0 : keys.measuredBytes;
+    }
+
+    /** Returns a tenant's part of the heap bytes of a queue's keys. */
+    long heapBytes(QueueData queue, String tenant) {
+        QueueKeys keys = byQueue.get(queue.uid());
+        if (keys == null || keys.tenants == null) {
+            return tenant.equals(TenantRules.NO_NAME) ? heapBytes(queue) : 0;
+        }
+        return keys.measuredBytes * keys.tenants.count(tenant) / keys.table.size();
+    }
+
+    /** Returns null if no key of the queue has a tenant. */
+    @Nullable
+    TenantKeys tenants(QueueData queue) {
+        QueueKeys keys = byQueue.get(queue.uid());
+        return keys == null ? null : keys.tenants;
+    }
+
+    private void measure(QueueKeys keys) {
+        long bytes = keys.heapBytes();
+        if (bytes != keys.measuredBytes) {
+            heapBytes += bytes - keys.measuredBytes;
+            keys.measuredBytes = bytes;
+            queues.onUsageChanged(keys.queue);
+        }
     }
 
     /** Returns the send with this key, or null if there is none within the window. */
@@ -187,7 +239,9 @@ final class IdempotencyKeys {
         due.sort(Comparator.comparing(keys -> keys.queue));
         for (int i = 0; i < due.size() && remaining > 0; i++) {
             QueueKeys keys = due.get(i);
-            remaining -= evict(keys.table, keys.expiredUpTo(time), remaining);
+            int evicted = evict(keys.table, keys.expiredUpTo(time), remaining);
+            keys.onRemoved(evicted);
+            remaining -= evicted;
             reindex(keys);
         }
     }
@@ -203,6 +257,7 @@ final class IdempotencyKeys {
     }
 
     private void reindex(QueueKeys keys) {
+        measure(keys);
         byExpiry.remove(keys);
         if (keys.table.size() == 0) {
             byQueue.remove(keys.uid);
@@ -218,14 +273,26 @@ final class IdempotencyKeys {
      *
      * @param content see {@link MessageBody#fingerprint}
      */
-    void add(QueueData queue, String key, long content, long id, long time) {
+    void add(QueueData queue, String key, String tenant, long content, long id, long time) {
         QueueKeys keys = byQueue.computeIfAbsent(queue.uid(), uid -> new QueueKeys(uid, new KeyTable()));
         int before = keys.table.size();
         keys.table.put(fingerprint(queue, key), id, content, time);
         size += keys.table.size() - before;
+        if (keys.tenants == null
+                && !tenant.equals(TenantRules.NO_NAME)
+                && queues.rules().has(Rule.COUNTS_KEYS_OF_TENANTS)) {
+            keys.tenants = new TenantKeys(before);
+        }
+        if (keys.tenants != null) {
+            keys.tenants.add(tenant);
+        }
+        if (keys.table.size() == before) {
+            keys.onRemoved(1);
+        }
         if (before == 0) {
             onSettings(queue);
         }
+        measure(keys);
     }
 
     /** Called when a queue's deduplication window may have changed. */
@@ -254,6 +321,7 @@ final class IdempotencyKeys {
         if (keys != null) {
             byExpiry.remove(keys);
             size -= keys.table.size();
+            heapBytes -= keys.measuredBytes;
         }
     }
 
@@ -265,6 +333,12 @@ final class IdempotencyKeys {
             keys.table.write(image);
             if (level >= CommandCodec.LEVEL_6) {
                 image.out().putVarint(keys.expiredUpTo + 1);
+            }
+            if (level >= CommandCodec.LEVEL_10) {
+                image.out().putFlag(keys.tenants != null);
+                if (keys.tenants != null) {
+                    keys.tenants.write(image);
+                }
             }
         }
     }
@@ -284,6 +358,9 @@ final class IdempotencyKeys {
             QueueKeys keys = new QueueKeys(uid, KeyTable.read(in, 1, max - all.size));
             keys.expiredUpTo =
                     version >= CommandCodec.LEVEL_6 ? in.getNumber("time up to which keys have expired") - 1 : -1;
+            if (version >= CommandCodec.LEVEL_10 && in.getFlag()) {
+                keys.tenants = TenantKeys.read(in, keys.table.size());
+            }
             all.byQueue.put(uid, keys);
             all.size += keys.table.size();
             previous = uid;

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * is still reported.
  */
 final class OutcomeTable {
+    /** The heap bytes of an empty table. They count for its queue, because forgetting outcomes does not free them. */
+    static final int OBJECT_BYTES = 400;
+
     private static final int SLOTS = 100;
 
     // Columns, in the order of Entry.

@@ -200,6 +200,11 @@ final class QueueData {
         return range.bytes() + tracked.liveBytes();
     }
 
+    /** Returns the approximate size of the messages, dead letters and error texts in the log. */
+    long logBytes() {
+        return tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
+    }
+
     long sent() {
         return range.count() + tracked.size() + counters.removed();
     }
@@ -589,6 +594,8 @@ final class QueueData {
                 + bodies.heapBytes()
                 + returnable.heapBytes()
                 + labelBytes
+                + (tracked.tenants() == null ? 0 : Tenants.OBJECT_BYTES)
+                + (outcomes == null ? 0 : OutcomeTable.OBJECT_BYTES)
                 + (topic == null ? 0 : topic.heapBytes())
                 + redrives.heapBytes();
         for (PurgedMessages purge : purges) {

@@ -1,8 +1,10 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
@@ -16,6 +18,7 @@ import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -264,13 +267,57 @@ public final class QueueState {
         return found == null ? null : found.stats();
     }
 
+    /** Returns the limit on the number of queues. */
+    public int maxQueues() {
+        return queues.maxQueues();
+    }
+
+    /** Returns the heap usage, in constant time. */
+    public HeapUsage heapUsage() {
+        return queues.heapUsage();
+    }
+
+    /** Returns what a queue takes of the heap and the disk, or null if it does not exist. */
+    public @Nullable QueueUsage usage(String queue) {
+        QueueData found = queues.find(queue);
+        return found == null ? null : queues.usage(found);
+    }
+
     /**
-     * Measures the heap usage.
+     * Returns a tenant's part of a queue's usage, or null if no message or key of the queue has a tenant.
      *
-     * @param minBytes the usage from which a queue is listed; {@link Long#MAX_VALUE} is faster, and lists none
+     * @param tenant empty for the messages without a tenant
      */
-    public HeapUsage heapUsage(long minBytes) {
-        return queues.heapUsage(minBytes);
+    public @Nullable TenantUsage usage(String queue, String tenant) {
+        QueueData found = queues.find(queue);
+        return found == null ? null : TenantRules.usage(found, tenant, queues.sends().keys);
+    }
+
+    /** Returns the queues that were created, changed or deleted since the last call; at the first call, all queues. */
+    public Set<String> pollChangedUsage() {
+        return queues.pollChangedUsage();
+    }
+
+    /** Returns the few tenants of a queue that have the most messages, dead letters, bytes or keys. */
+    public List<String> leadingTenants(String queue) {
+        QueueData found = queues.find(queue);
+        return found == null ? List.of() : TenantRules.leading(found, queues.sends().keys);
+    }
+
+    /** Returns the subscribers of each topic. */
+    public Map<String, List<String>> subscribersByTopic() {
+        Map<String, List<String>> topics = new TreeMap<>();
+        for (QueueData queue : queues.all()) {
+            if (queue.topic != null) {
+                topics.put(queue.name(), List.copyOf(queue.topic.queues()));
+            }
+        }
+        return topics;
+    }
+
+    /** Whether the command would store nothing now, because all its keys, its retry id or its ack are known. */
+    public boolean isRetry(Command command) {
+        return queues.sends().isRetry(command.unwrap(), time);
     }
 
     /** Returns the stats of all queues, sorted by name. */

@@ -4,6 +4,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.packed.Image;
@@ -15,7 +16,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -41,9 +41,6 @@ final class Queues {
     /** Caps these ids at 2^52, which is reached after 139 years. */
     private static final long MAX_RESTORE_MILLIS = (1L << 52) / RESTORE_IDS_PER_MILLI;
 
-    /** The heap bytes of an empty queue. */
-    private static final int QUEUE_BYTES = 2_000;
-
     /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, QueueData> byName = new TreeMap<>();
 
@@ -59,6 +56,9 @@ final class Queues {
 
     /** The sum of {@link QueueData#heapBytes}. */
     private long indexedBytes;
+
+    /** The queues whose usage has changed since the last report. Null until the first, so that it cannot grow unread. */
+    private @Nullable Set<String> changedUsage;
 
     private int maxQueues;
 
@@ -147,6 +147,10 @@ final class Queues {
         byName.values().forEach(queue -> queue.tracked.setRules(rules));
     }
 
+    int maxQueues() {
+        return maxQueues;
+    }
+
     long nextUid() {
         return nextUid;
     }
@@ -170,29 +174,34 @@ final class Queues {
     }
 
     /** See {@link QueueState#heapUsage}. */
-    HeapUsage heapUsage(long minBytes) {
-        Map<String, Long> large = new TreeMap<>();
-        Map<String, Map<String, Long>> byTenant = new TreeMap<>();
-        long[] ofQueues = {indexedBytes};
-        if (minBytes < Long.MAX_VALUE) {
-            byName.values().stream()
-                    .filter(queue -> queue.indexedBytes >= minBytes)
-                    .forEach(queue -> {
-                        large.put(queue.name(), queue.indexedBytes);
-                        byTenant.put(queue.name(), TenantRules.heapUsage(queue));
-                    });
+    HeapUsage heapUsage() {
+        long shared = sends.recent.heapBytes() + settled.heapBytes() + recentTakes.heapBytes() + clients.heapBytes();
+        return new HeapUsage(indexedBytes + sends.keys.heapBytes(), shared, byName.size());
+    }
+
+    QueueUsage usage(QueueData queue) {
+        OutcomeTable outcomes = queue.outcomes;
+        long results = outcomes == null ? 0 : outcomes.logBytes();
+        return new QueueUsage(
+                queue.tracked.size(),
+                queue.indexedBytes,
+                sends.keys.heapBytes(queue),
+                outcomes == null ? 0 : outcomes.indexedBytes,
+                queue.logBytes() + results,
+                results);
+    }
+
+    void onUsageChanged(String queue) {
+        if (changedUsage != null) {
+            changedUsage.add(queue);
         }
-        sends.keys.forEachHeapUsage((name, bytes) -> {
-            ofQueues[0] += bytes;
-            if (bytes >= minBytes) {
-                large.merge(name, bytes, Long::sum);
-            }
-        });
-        long shared = (long) QUEUE_BYTES * byName.size()
-                + sends.recent.heapBytes()
-                + settled.heapBytes()
-                + recentTakes.heapBytes();
-        return new HeapUsage(ofQueues[0], shared, large, byTenant);
+    }
+
+    /** See {@link QueueState#pollChangedUsage}. */
+    Set<String> pollChangedUsage() {
+        Set<String> changed = changedUsage == null ? new LinkedHashSet<>(byName.keySet()) : changedUsage;
+        changedUsage = new LinkedHashSet<>();
+        return changed;
     }
 
     /** Extends all leases. */
@@ -341,6 +350,7 @@ final class Queues {
         long bytes = queue.heapBytes();
         indexedBytes += bytes - queue.indexedBytes;
         queue.indexedBytes = bytes;
+        onUsageChanged(queue.name());
     }
 
     private void onCountChanged() {
@@ -483,6 +493,7 @@ final class Queues {
         moveSources.remove(queue.name());
         redriving.remove(queue.name());
         indexedBytes -= queue.indexedBytes;
+        onUsageChanged(queue.name());
         outcomeBudget.remove(queue);
         touched.remove(queue);
         sends.keys.drop(queue);

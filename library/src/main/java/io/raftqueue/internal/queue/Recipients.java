@@ -17,6 +17,12 @@ final class Recipients {
     /** With the longest consumer name. */
     private static final int RECIPIENT_BYTES = 320;
 
+    /** What an unused number still takes in the three collections, which do not shrink. */
+    private static final int UNUSED_BYTES = 36;
+
+    /** Fewer unused numbers are not worth new collections. */
+    private static final int MAX_UNUSED = 8;
+
     /** See {@link TrackedMessage#holder} and {@link TrackedMessage#consumer}. */
     record Recipient(@Nullable UUID holder, @Nullable String consumer) {}
 
@@ -33,10 +39,10 @@ final class Recipients {
     }
 
     /** Never iterated. */
-    private final Map<Recipient, Usage> usages = new LinkedHashMap<>(2);
+    private Map<Recipient, Usage> usages = new LinkedHashMap<>(2);
 
-    private final List<Recipient> byNumber = new ArrayList<>(List.of(NONE));
-    private final ArrayDeque<Integer> unused = new ArrayDeque<>(0);
+    private List<Recipient> byNumber = new ArrayList<>(List.of(NONE));
+    private ArrayDeque<Integer> unused = new ArrayDeque<>(0);
 
     /** Counts a row for the recipient of this message, and returns its number. */
     int acquire(TrackedMessage message) {
@@ -70,6 +76,11 @@ final class Recipients {
             byNumber.set(usage.number, NONE);
             unused.push(usage.number);
         }
+        if (usages.isEmpty() && unused.size() > MAX_UNUSED) {
+            usages = new LinkedHashMap<>(2);
+            byNumber = new ArrayList<>(List.of(NONE));
+            unused = new ArrayDeque<>(0);
+        }
     }
 
     /** Returns a view of the recipients by number. */
@@ -78,6 +89,6 @@ final class Recipients {
     }
 
     long heapBytes() {
-        return (long) RECIPIENT_BYTES * usages.size();
+        return (long) RECIPIENT_BYTES * usages.size() + (long) UNUSED_BYTES * Math.max(0, unused.size() - MAX_UNUSED);
     }
 }

@@ -92,6 +92,8 @@ enum Rule {
     KEYS_FOLLOW_HEAP(CommandCodec.LEVEL_9),
     /** Every send that a tenant's limit refuses names the tenant, and a refused ack identifies the offending send. */
     NAMES_WHAT_IS_FULL(CommandCodec.LEVEL_10),
+    /** The idempotency keys of a queue are counted by tenant: see {@link TenantKeys}. */
+    COUNTS_KEYS_OF_TENANTS(CommandCodec.LEVEL_10),
     /** A tenant's leases delay its turn, instead of putting it behind every tenant with fewer. */
     WEIGHS_LEASES(CommandCodec.LEVEL_10),
     /** A named send to a topic also concerns the message that the topic still holds, and reports what its subscribers did. */

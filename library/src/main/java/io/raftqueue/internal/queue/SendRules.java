@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
@@ -97,10 +98,7 @@ final class SendRules {
         if (retryId == null) {
             return checkAndStore(command, batch);
         }
-        long content = command.bodies();
-        for (OutgoingMessage item : command.sendings()) {
-            content = item.message().fingerprint(content, queues.rules());
-        }
+        long content = fingerprint(command);
         QueueData existing = queues.find(command.queue());
         UUID hash = existing == null ? null : RecentSends.hash(existing.uid(), retryId, content);
         long firstId = hash == null ? 0 : recent.find(hash, batch.time);
@@ -123,6 +121,39 @@ final class SendRules {
                     queues.rules().limits().maxRecentSends());
         }
         return result;
+    }
+
+    private long fingerprint(SendingCommand.SendEach command) {
+        long content = command.bodies();
+        for (OutgoingMessage item : command.sendings()) {
+            content = item.message().fingerprint(content, queues.rules());
+        }
+        return content;
+    }
+
+    /** See {@link QueueState#isRetry}. */
+    boolean isRetry(Command command, long time) {
+        if (command instanceof SendingCommand.SendEach each) {
+            return isRecent(each, time)
+                    || each.sendings().stream().allMatch(item -> hasStoredKey(each.queue(), item.message(), time));
+        } else if (command instanceof SendingCommand.SendMany many) {
+            return many.sends().stream().allMatch(send -> hasStoredKey(send.queue(), send.message(), time));
+        }
+        return command instanceof SendingCommand.AckAndSend ack && previousResult(ack) != null;
+    }
+
+    private boolean isRecent(SendingCommand.SendEach command, long time) {
+        String retryId = command.mode() == null ? null : command.mode().retryId();
+        QueueData queue = queues.find(command.queue());
+        return retryId != null
+                && queue != null
+                && recent.find(RecentSends.hash(queue.uid(), retryId, fingerprint(command)), time) > 0;
+    }
+
+    private boolean hasStoredKey(String name, MessageBody message, long time) {
+        QueueData queue = queues.find(name);
+        String key = message.key();
+        return queue != null && key != null && findKey(queue, key, time) != null;
     }
 
     private Result checkAndStore(SendingCommand.SendEach command, BatchContext batch) {
@@ -202,8 +233,8 @@ final class SendRules {
         return keys.find(queue, quoted, time);
     }
 
-    void addKey(QueueData queue, String key, long content, long id, long time) {
-        keys.add(queue, storedForm(key), content, id, time);
+    void addKey(QueueData queue, String key, String tenant, long content, long id, long time) {
+        keys.add(queue, storedForm(key), tenant, content, id, time);
     }
 
     /** Marks new keys that start with a quote, so that only those of earlier levels match their unquoted form. */

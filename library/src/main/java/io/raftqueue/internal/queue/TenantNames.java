@@ -105,7 +105,7 @@ final class TenantNames {
     }
 
     /** FNV-1a, which unlike {@link String#hashCode} gives similar names different hashes. */
-    private static long hash(String name) {
+    static long hash(String name) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < name.length(); i++) {
             hash = (hash ^ name.charAt(i)) * 0x100000001b3L;

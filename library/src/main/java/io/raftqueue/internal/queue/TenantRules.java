@@ -8,20 +8,17 @@ import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The tenants of a queue by name: their limit on messages, their purge, reports about them, and their snapshot. */
 final class TenantRules {
     /** Stands for {@link Tenants#NONE} where tenants are named. */
     static final String NO_NAME = "";
-
-    /** How many tenants of a queue the heap usage lists. All others count as small. */
-    private static final int LISTED_IN_HEAP_USAGE = 16;
 
     private TenantRules() {}
 
@@ -123,21 +120,40 @@ final class TenantRules {
         return queue.tracked.find(oldest);
     }
 
-    /** Divides the queue's heap bytes among its largest tenants by their messages. Empty if it has no tenants. */
-    static Map<String, Long> heapUsage(QueueData queue) {
+    /** See {@link QueueState#usage(String, String)}. */
+    static @Nullable TenantUsage usage(QueueData queue, String name, IdempotencyKeys keys) {
         Tenants tenants = queue.tracked.tenants();
-        Map<String, Long> bytes = new TreeMap<>();
-        if (tenants == null || tenants.allMessages() + tenants.allDead() == 0) {
-            return bytes;
+        long ofTenants = tenants == null ? 0 : tenants.allMessages() + tenants.allDead();
+        if (ofTenants == 0 && keys.tenants(queue) == null) {
+            return null;
         }
-        long bytesPerMessage = queue.indexedBytes / queue.tracked.size();
-        bytes.put(NO_NAME, bytesPerMessage * (queue.tracked.size() - tenants.allMessages() - tenants.allDead()));
-        for (long tenant : tenants.largest(LISTED_IN_HEAP_USAGE)) {
-            bytes.put(
-                    tenants.names.name(tenant),
-                    bytesPerMessage * (tenants.counts(tenant).messages + tenants.dead(tenant)));
+        long messages = 0;
+        long logBytes = 0;
+        if (name.equals(NO_NAME)) {
+            messages = queue.tracked.size() - ofTenants;
+            logBytes = queue.logBytes() - (tenants == null ? 0 : tenants.bytes.total());
+        } else if (tenants != null) {
+            long tenant = tenants.names.find(name);
+            messages = tenants.counts(tenant).messages + tenants.dead(tenant);
+            logBytes = tenants.bytes.of(tenant);
         }
-        return bytes;
+        long heap = messages == 0 ? 0 : queue.indexedBytes / queue.tracked.size() * messages;
+        return new TenantUsage(heap + keys.heapBytes(queue, name), logBytes);
+    }
+
+    /** See {@link QueueState#leadingTenants}. */
+    static List<String> leading(QueueData queue, IdempotencyKeys keys) {
+        List<String> names = new ArrayList<>();
+        Tenants tenants = queue.tracked.tenants();
+        if (tenants != null) {
+            Stream.concat(tenants.largest(1).stream(), tenants.bytes.largest())
+                    .forEach(tenant -> names.add(tenants.names.name(tenant)));
+        }
+        TenantKeys withKeys = keys.tenants(queue);
+        if (withKeys != null) {
+            withKeys.largest().ifPresent(names::add);
+        }
+        return names;
     }
 
     static void write(QueueData queue, Image image) {

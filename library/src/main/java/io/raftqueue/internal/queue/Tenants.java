@@ -38,6 +38,9 @@ final class Tenants {
     static final int DELAYED = BLOCKED + 1;
     private static final int LIST_BITS = 4;
 
+    /** The heap bytes of this object and its empty tables, beside {@link #heapBytes}. */
+    static final int OBJECT_BYTES = 800;
+
     /** The second column of {@link #live} and {@link #dead} is this minus the count, so that the minimum is the largest. */
     private static final long MAX_COUNT = Integer.MAX_VALUE + 1L;
 
@@ -89,6 +92,7 @@ final class Tenants {
 
     private final BooleanSupplier weighsLeases;
     final TenantNames names = new TenantNames();
+    final TenantBytes bytes = new TenantBytes();
     private final TenantBuckets buckets = new TenantBuckets();
 
     /** The {@link Counts} of each tenant that has messages other than dead letters. */
@@ -330,6 +334,7 @@ final class Tenants {
 
     /** Records a change of one message of this tenant. Either side is null if the tenant does not have the message then. */
     void update(long tenant, long id, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        bytes.update(tenant, before, after);
         int from = waitingList(before);
         int to = waitingList(after);
         move(tenant, id, from, to);
@@ -439,6 +444,7 @@ final class Tenants {
      * {@link #forgetIfUnused} later.
      */
     void purge() {
+        bytes.purge();
         live = PackedTable.withKey();
         lists = PackedTable.withSubkey();
         order = PackedTable.withSubkey();
@@ -474,7 +480,8 @@ final class Tenants {
     }
 
     long heapBytes() {
-        return names.heapBytes()
+        return bytes.heapBytes()
+                + names.heapBytes()
                 + buckets.heapBytes()
                 + live.heapBytes()
                 + dead.heapBytes()

@@ -159,7 +159,7 @@ final class TrackedMessages {
      */
     long heapBytes() {
         long bytes = live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
-        bytes += runs.heapBytes() + (tenants == null ? 0 : tenants.heapBytes());
+        bytes += runs.heapBytes() + (held == null ? 0 : held.heapBytes()) + (tenants == null ? 0 : tenants.heapBytes());
         return Math.max(bytes, (bytes + (long) FAILURE_BYTES * live.undelivered()) * 3 / 4);
     }
 

@@ -158,7 +158,7 @@ public record ClientFailure(
             case UNKNOWN -> new OutcomeUnknownException(text);
             case OVERLOADED -> new OverloadedException(knownCause(), text);
             case TOO_LARGE -> new MessageTooLargeException(knownCause(), text);
-            case STORAGE_FULL -> new StorageFullException(text);
+            case STORAGE_FULL -> new StorageFullException(knownCause(), text);
             case NOT_ALLOWED -> new NotAllowedException(knownCause(), text);
             case MALFORMED -> new IllegalArgumentException(text);
         };

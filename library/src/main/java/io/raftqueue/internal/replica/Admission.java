@@ -2,53 +2,131 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
+import io.raftqueue.internal.replica.call.ClientSession;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.Growth;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.call.SessionHost;
 import io.raftqueue.internal.replica.status.ReplicaView;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Admission control for this node's calls. Thread-safe, and never waits for the Raft thread. */
+/**
+ * Admission control for this node's calls. The shares of the heap and the disk are judged on the Raft thread, just before a
+ * command joins a batch, because there the state tells exactly what any queue or tenant holds.
+ *
+ * <p>A retry of something that is stored is never refused for capacity, or its sender would take it for lost.
+ */
 final class Admission {
-    private final String nodeName;
-    private final HeapCapacity heap;
-    private final DiskWatch disk;
+    private final Environment env;
+    private final CurrentState state;
+    private final Function<String, @Nullable ReplicatedQueueStats> stats;
+    private final Capacity capacity;
+    private final DiskWatch watch;
+    private final ClientSession session;
+    private final Consumer<OpenCall<Void>> readBarrier;
 
-    Admission(String nodeName, HeapCapacity heap, DiskWatch disk) {
-        this.nodeName = nodeName;
-        this.heap = heap;
-        this.disk = disk;
+    Admission(
+            Environment env,
+            CurrentState state,
+            Function<String, @Nullable ReplicatedQueueStats> stats,
+            Capacity capacity,
+            DiskWatch watch,
+            ClientSession session,
+            Consumer<OpenCall<Void>> readBarrier) {
+        this.env = env;
+        this.state = state;
+        this.stats = stats;
+        this.capacity = capacity;
+        this.watch = watch;
+        this.session = session;
+        this.readBarrier = readBarrier;
     }
 
     /**
-     * Returns the exception with which this member rejects the command, or null if it accepts it.
+     * Returns the exception with which a member that can apply nothing rejects a call at once, or null. Thread-safe.
      *
-     * @param command null for a read, which only a removed member rejects
-     * @param f the node's last published state
+     * @param writes false for a read, which only a removed member rejects
      */
     @Nullable
-    RaftQueueException rejection(@Nullable Command command, Growth growth, ReplicaView f) {
-        Configuration configuration = f.cluster().configuration();
-        if (f.cluster().removed() && configuration != null) {
+    RaftQueueException rejection(boolean writes, ReplicaView view) {
+        Configuration configuration = view.cluster().configuration();
+        if (view.cluster().removed() && configuration != null) {
             return Membership.removedException(
-                    nodeName, configuration, f.leadership().leader());
+                    env.self().name(), configuration, view.leadership().leader());
         }
-        if (command == null) {
-            return null;
+        return writes && view.disks().full() ? watch.diskFullException() : null;
+    }
+
+    /** Queues a call for its batch. At the watermark a send is refused before that, because batches may be stuck. */
+    void submit(Submission call, ReplicaView.Disks disks) {
+        if (disks.storageFull() && call.command().needsDiskSpace() && !isRetry(call)) {
+            refuse(
+                    call,
+                    new StorageFullException("not stored: "
+                            + disks.sendRejectionReason(env.self().name()) + capacity.disk.describeLargest()
+                            + "; takes still work; free some space there and retry"));
+        } else {
+            session.add(call);
         }
-        RaftQueueException heapFull = heap.rejection(command, growth);
-        if (heapFull != null) {
-            return heapFull;
+    }
+
+    /** See {@link SessionHost#admit}. */
+    boolean begin(Submission call) {
+        if (call.command().unwrap() instanceof DeliveryCommand.Lease) {
+            Command lease = capacity.heap.restrict(call.command(), stats);
+            call.restrictTo(lease, Growth.of(lease, stats));
         }
-        if (f.disks().storageFull() && command.needsDiskSpace()) {
-            return new StorageFullException("not stored: " + f.disks().sendRejectionReason(nodeName)
-                    + "; takes still work; free some space there and retry");
+        RaftQueueException refusal = capacity.heap.rejection(call.command(), call.growth());
+        if (refusal == null) {
+            refusal = capacity.disk.rejection(call.command(), call.growth());
         }
-        if (f.disks().full()) { // the log cannot append, so the state cannot change
-            return disk.diskFullException();
+        if (refusal != null) {
+            if (!isRetry(call)) {
+                refuse(call, refusal);
+                return false;
+            }
+            call.restrictTo(call.command(), Growth.NONE);
         }
-        return null;
+        boolean begun = call.begin();
+        if (begun) {
+            capacity.heap.reserve(call.growth());
+            capacity.disk.reserve(call.growth());
+        }
+        return begun;
+    }
+
+    void release(Growth growth) {
+        capacity.heap.release(growth);
+        capacity.disk.release(growth);
+    }
+
+    private boolean isRetry(Submission call) {
+        return call.growth().mayBeRetry() && state.get().isRetry(call.command());
+    }
+
+    /** This member may not have applied the first attempt yet, so it catches up before it refuses what may be a retry. */
+    private void refuse(Submission call, RaftQueueException refusal) {
+        if (!call.growth().mayBeRetry()) {
+            call.reject(refusal);
+            return;
+        }
+        call.enqueue();
+        var upToDate = new CompletableFuture<Void>();
+        var unused = upToDate.whenComplete((done, failure) -> env.raftThread().accept(() -> {
+            if (isRetry(call)) {
+                session.add(call);
+            } else {
+                call.reject(failure instanceof RaftQueueException unconfirmed ? unconfirmed : refusal);
+            }
+        }));
+        readBarrier.accept(OpenCall.read(upToDate, call.deadline, call.since));
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.replica.call.ClientSession;
+import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.call.SessionHost;
 import java.util.UUID;
 
@@ -16,7 +17,13 @@ class CoreSessionHost implements SessionHost {
     }
 
     ClientSession newSession(long epoch) {
-        return new ClientSession(this, self, epoch, core.membership.formatLevels(), core.heap, core.env.completions());
+        return new ClientSession(
+                this,
+                self,
+                epoch,
+                core.membership.formatLevels(),
+                core.capacity.heap.inFlight(),
+                core.env.completions());
     }
 
     @Override
@@ -29,6 +36,16 @@ class CoreSessionHost implements SessionHost {
     @Override
     public boolean hasReplayedLog() {
         return core.state.hasReplayedLog();
+    }
+
+    @Override
+    public boolean admit(ClientSession.Submission call) {
+        return core.admission.begin(call);
+    }
+
+    @Override
+    public void release(Growth growth) {
+        core.admission.release(growth);
     }
 
     @Override

@@ -72,7 +72,8 @@ final class CoreStatusSource implements StatusSource {
                         health.storageFull(consensus.configuration(), consensus.leader(), now),
                         health.nearlyFull(consensus.configuration(), now),
                         consensus.isDiskFull()),
-                new ReplicaView.Activity(core.session.pending(), core.transfers.sending(), core.transfers.sentBytes()));
+                new ReplicaView.Activity(core.session.pending(), core.transfers.sending(), core.transfers.sentBytes()),
+                core.capacity.view());
     }
 
     /** Returns how long this leader has had uncommitted entries without committing any. */
@@ -122,10 +123,7 @@ final class CoreStatusSource implements StatusSource {
 
     @Override
     public void probeLeader(CompletableFuture<Void> result, long deadline, long now) {
-        OpenCall<Void> call = OpenCall.read(result, deadline, now);
-        if (core.calls.admit(call)) {
-            core.reads.add(call);
-        }
+        core.readBarrier(OpenCall.read(result, deadline, now));
     }
 
     @Override

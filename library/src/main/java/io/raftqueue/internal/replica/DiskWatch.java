@@ -5,6 +5,7 @@ import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.log.SegmentedLog;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ final class DiskWatch {
     private final Executor background;
     private volatile DiskStats stats;
     private volatile boolean checking;
+    private final AtomicLong checks = new AtomicLong();
     private long checkedAt;
     private boolean checked;
     private boolean reportedFull;
@@ -39,6 +41,7 @@ final class DiskWatch {
             background.execute(() -> {
                 try {
                     stats = log.disk();
+                    checks.incrementAndGet();
                     log.checkFiles();
                 } finally {
                     checking = false;
@@ -79,5 +82,10 @@ final class DiskWatch {
 
     DiskStats stats() {
         return stats;
+    }
+
+    /** Returns how often {@link #stats} has been measured. */
+    long checks() {
+        return checks.get();
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -58,7 +59,8 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     final StateWatcher stateWatcher;
     final StateImages images;
     final TakeLedger takes;
-    final HeapCapacity heap;
+    final Capacity capacity;
+    final Admission admission;
     final DiskWatch disk;
     final ClusterWallClock wallClock;
     final OpenCalls calls;
@@ -94,12 +96,14 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.consensus = new Consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
-        this.heap = new HeapCapacity(env.heap(), env.nanoTime());
+        this.state = new CurrentState(consensus, log);
+        this.disk = new DiskWatch(log, env.background());
+        this.capacity = new Capacity(env, consensus, membership, state, disk);
+        HeapCapacity heap = capacity.heap;
         this.calls = new OpenCalls(env.self().name(), heap.inFlight());
         this.session = new CoreSessionHost(this).newSession(epoch);
-        this.state = new CurrentState(consensus, log);
+        this.admission = new Admission(env, state, stateWatcher::of, capacity, disk, session, this::readBarrier);
         this.images = new StateImages(env, state, heap);
-        this.disk = new DiskWatch(log, env.background());
         this.wallClock = new ClusterWallClock(env, consensus, membership, state, stalls);
         this.forwarded = new ForwardedBatches(env, consensus, membership, state, this::now, this::onRejected);
         this.sync = new LogSync(env, consensus, this::now);
@@ -132,6 +136,13 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 env.completions());
     }
 
+    /** Starts a linearizable read for this member itself. */
+    void readBarrier(OpenCall<Void> call) {
+        if (calls.admit(call)) {
+            reads.add(call);
+        }
+    }
+
     private OwnCommand newOwnCommand() {
         return new OwnCommand(env, calls, session, this::now);
     }
@@ -148,6 +159,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         StoredSnapshot snapshot = log.snapshot();
         if (snapshot != null) {
             applier.load(snapshot);
+            capacity.onApplied(0);
             point = pointOf(snapshot);
         }
         membership.start(point == null ? null : point.configuration(), now);
@@ -234,6 +246,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         transfers.tick(now);
         snapshots.tick(now);
         disk.tick(now);
+        capacity.tick(now);
         diskSpace.tick(now);
         membership.announce(disk.stats().belowWatermark(), now);
     }
@@ -300,6 +313,8 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
             wallClock.recordPeerTime(from, c.millis(), now);
         } else if (message instanceof PeerMessage.Restored) {
             restoreMarker.onNotification();
+        } else if (message instanceof PeerMessage.MemberReport report) {
+            capacity.disk.onSpace(from, report.diskSpace());
         } else if (message instanceof Forward f) {
             forwarded.onForward(from, f);
         } else if (message instanceof ForwardRejected r) {
@@ -317,6 +332,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     private void onSnapshotInstalled(StoredSnapshot snapshot) {
         applier.load(snapshot);
+        capacity.onApplied(0);
         consensus.snapshotInstalled(pointOf(snapshot), now);
         results.onSnapshotInstalled();
         reads.onApplied(snapshot.index());
@@ -357,6 +373,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     @Override
     public void onEntriesApplied(long bytes) {
+        capacity.onApplied(bytes);
         reads.onApplied(state().appliedIndex());
         forwarded.pump();
         snapshots.applied(bytes);
@@ -380,6 +397,21 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     @Override
     public long appliedIndex() {
         return state().appliedIndex();
+    }
+
+    @Override
+    public long heapBytes() {
+        return Math.min(env.heap().heap(), PeerMessage.MemberReport.MAX_BYTES);
+    }
+
+    @Override
+    public long neededHeapBytes() {
+        return capacity.heap.neededHeap();
+    }
+
+    @Override
+    public long diskSpace() {
+        return capacity.disk.spaceOf(self());
     }
 
     @Override

@@ -23,7 +23,6 @@ import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.time.Clock;
@@ -45,12 +44,10 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaFacade {
     final ReplicaCore core;
     private final PublishedStatus status;
-    private final Admission admission;
 
     public ReplicaFacade(Environment environment) {
         this.core = new ReplicaCore(environment);
         this.status = new PublishedStatus(new CoreStatusSource(core));
-        this.admission = new Admission(environment.self().name(), core.heap, core.disk);
     }
 
     // Any thread
@@ -71,12 +68,9 @@ public final class ReplicaFacade {
         return status;
     }
 
-    /**
-     * Returns the exception with which this member rejects the command (a read, if it is null), or null if it accepts
-     * it.
-     */
-    public @Nullable RaftQueueException rejection(@Nullable Command command, Growth growth) {
-        return admission.rejection(command, growth, status.view());
+    /** Returns the exception with which this member rejects every write or every read, or null. */
+    public @Nullable RaftQueueException rejection(boolean writes) {
+        return core.admission.rejection(writes, status.view());
     }
 
     public int formatLevel() {
@@ -100,20 +94,21 @@ public final class ReplicaFacade {
     }
 
     public boolean refusesSends(String queue) {
-        return core.heap.refusesSends(queue);
+        return core.capacity.heap.refusesSends(queue);
     }
 
     /**
-     * Returns the command to submit in place of this one: see {@code HeapCapacity.restrict}. On a nearly full disk an ack goes
+     * Returns the command to submit in place of this one. On a nearly full disk an ack goes
      * without its results, which could use up the space that draining needs.
      */
     public Command restrict(Command command) {
-        Command restricted = core.heap.restrict(command, this::queueStats);
-        return status.view().disks().storageFull() ? AckWithResults.withoutResults(restricted) : restricted;
+        boolean isShort = command.bodies() > command.unwrap().bodies()
+                && (status.view().disks().storageFull() || core.capacity.disk.refusesResults(command.queue()));
+        return isShort ? AckWithResults.withoutResults(command) : command;
     }
 
     public boolean refusesLeases(String queue) {
-        return core.heap.refusesLeases(queue);
+        return core.capacity.heap.refusesLeases(queue);
     }
 
     public TakeLedger takeLedger() {
@@ -150,9 +145,7 @@ public final class ReplicaFacade {
 
     /** Publishes the status if it is due or has {@code changed}. */
     public void publishStatus(long now, boolean changed) {
-        if (status.publish(now, changed)) {
-            core.heap.refresh(core.state());
-        }
+        status.publish(now, changed);
     }
 
     /** Returns a pending message for operators about the free disk space, or null. */
@@ -161,7 +154,7 @@ public final class ReplicaFacade {
     }
 
     public void submit(Submission call) {
-        core.session.add(call);
+        core.admission.submit(call, status.view().disks());
     }
 
     public void readBarrier(OpenCall<Void> call) {
@@ -182,8 +175,12 @@ public final class ReplicaFacade {
 
     public List<TenantStats> tenants(String queue, int limit) {
         return core.state().tenants(queue, limit).stream()
-                .map(tenant ->
-                        core.heap.refusesSends(queue, tenant.name()) ? tenant.at(TenantStats.AT_HEAP_LIMIT) : tenant)
+                .map(tenant -> core.capacity.heap.refusesSends(queue, tenant.name())
+                        ? tenant.at(TenantStats.AT_HEAP_LIMIT)
+                        : tenant)
+                .map(tenant -> core.capacity.disk.refusesSends(queue, tenant.name())
+                        ? tenant.at(TenantStats.AT_DISK_LIMIT)
+                        : tenant)
                 .toList();
     }
 
@@ -284,6 +281,6 @@ public final class ReplicaFacade {
     }
 
     public void releaseHeap() {
-        core.heap.close();
+        core.capacity.heap.close();
     }
 }

@@ -21,6 +21,8 @@ class MemoryLimitsTest {
             "stateForSends",
             "stateForLeases",
             "stateWithReserve",
+            "leaseReserve",
+            "logIndex",
             "fetchedMessages",
             "unstoredLogIndex",
             "httpBodies",

@@ -93,4 +93,16 @@ class ShareRuleTest {
     void factorBelowOneIsRefused() {
         assertThatIllegalArgumentException().isThrownBy(() -> new ShareRule(0));
     }
+
+    @Test
+    void tenThousandEqualUsersLeaveTheMarginToANewOne() {
+        var rule = new ShareRule(16);
+        long capacity = 10_000_000;
+        long each = 0;
+        while (rule.roomWithMargin(each, capacity - 10_000 * each, capacity) > 0) {
+            each++;
+        }
+
+        assertThat(rule.roomWithMargin(0, capacity - 10_000 * each, capacity)).isBetween(capacity / 80, capacity / 64);
+    }
 }

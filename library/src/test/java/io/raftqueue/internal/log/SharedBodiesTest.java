@@ -239,7 +239,7 @@ class SharedBodiesTest {
         node.snapshot();
         for (Node each : List.of(node, node.restarted())) {
             assertThat(each.state.stats("stalled").depth()).isGreaterThan(1_000_000);
-            assertThat(each.log.indexBytes() + each.state.heapUsage(0).total()).isLessThan(3 << 20);
+            assertThat(each.log.indexBytes() + each.state.heapUsage().total()).isLessThan(3 << 20);
         }
     }
 

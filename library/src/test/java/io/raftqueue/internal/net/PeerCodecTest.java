@@ -46,7 +46,7 @@ public class PeerCodecTest {
     private static final UUID CLUSTER = new UUID(0x1111, 0x2222);
     private static final UUID SENDER = new UUID(0x3333, 0x4444);
     private static final UUID TARGET = new UUID(0x5555, 0x6666);
-    private static final Envelope REPORT = from(new PeerMessage.MemberReport(9, 1234));
+    private static final Envelope REPORT = from(new PeerMessage.MemberReport(9, 1234, 56, 78));
 
     static Envelope from(PeerMessage message) {
         return new Envelope(CLUSTER, SENDER, "node01", "app1:3001", TARGET, message);
@@ -107,13 +107,13 @@ public class PeerCodecTest {
 
     @Test
     void reportIsEncodedAsAResponseThatEveryReleaseIgnores() {
-        byte[] bytes =
-                PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=1234")));
+        byte[] bytes = PeerCodec.encode(
+                from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=1234 heap=56 disk=78")));
         assertThat(PeerCodec.encode(REPORT)).isEqualTo(bytes);
         assertThat(PeerCodec.decode(bytes)).isEqualTo(REPORT);
 
-        Envelope unknown =
-                from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=" + "9".repeat(19)));
+        Envelope unknown = from(new AdminResponse(
+                -1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=" + "9".repeat(19) + " heap=56 disk=78"));
         assertThat(PeerCodec.decode(PeerCodec.encode(unknown))).isEqualTo(unknown);
     }
 

@@ -49,7 +49,7 @@ class IdempotencyKeyCapacityTest {
         for (int i = 0; i < OLD_LIMIT; i++) {
             long before = ALLOCATED.getAsLong();
             hasCapacity &= keys.hasCapacityFor(1, 0);
-            keys.add(queue, "key " + i, 7, i + 1, i % 10);
+            keys.add(queue, "key " + i, "", 7, i + 1, i % 10);
             maxAllocated = Math.max(maxAllocated, ALLOCATED.getAsLong() - before);
         }
 
@@ -63,7 +63,7 @@ class IdempotencyKeyCapacityTest {
             assertThat(keys.find(queue, "key " + i, 599_999).id()).isEqualTo(i + 1);
         }
         assertThat(keys.find(queue, "another", 599_999)).isNull();
-        assertThat(heapBytes(keys)).isBetween(1L, MEMORY);
+        assertThat(keys.heapBytes()).isBetween(1L, MEMORY);
         byte[] serialized = serialized(keys);
         assertThat(serialized(IdempotencyKeys.read(new WireReader("keys", serialized), queues, CommandCodec.LEVEL)))
                 .isEqualTo(serialized);
@@ -110,9 +110,7 @@ class IdempotencyKeyCapacityTest {
         QueueState deleted = QueueState.restore(state.snapshot());
         apply(deleted, index, 1_000, new Command.DeleteQueue("orders"));
         assertThat(send(deleted, index + 1, 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
-        assertThat(deleted.heapUsage(0).ofQueues())
-                .as("the heap of 10,000 keys")
-                .isLessThan(1_000_000);
+        assertThat(deleted.heapUsage().ofQueues()).as("the heap of 10,000 keys").isLessThan(1_000_000);
 
         configure(state, index++, "orders", 1_000);
         assertThat(send(state, index++, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
@@ -275,11 +273,5 @@ class IdempotencyKeyCapacityTest {
             out.putVarint(values[2]);
         });
         return out.toByteArray();
-    }
-
-    private static long heapBytes(IdempotencyKeys keys) {
-        long[] bytes = {0};
-        keys.forEachHeapUsage((queue, used) -> bytes[0] += used);
-        return bytes[0];
     }
 }

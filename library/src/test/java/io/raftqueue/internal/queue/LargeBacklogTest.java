@@ -65,7 +65,8 @@ class LargeBacklogTest {
     void messageTakesFewBytes(String kind, int maxBytes) {
         fill(kind);
 
-        assertThat(state.heapUsage(0).byQueue().get("big") / COUNT).isBetween(4L, (long) maxBytes);
+        assertThat((state.usage("big").messageHeap() + state.usage("big").keyHeap()) / COUNT)
+                .isBetween(4L, (long) maxBytes);
     }
 
     private void fill(String kind) {
@@ -120,7 +121,7 @@ class LargeBacklogTest {
         assertThat(apply(late)).as("an ack of a purged message").isEqualTo(new Result.Settled(List.of(0)));
         assertThat(passUntilNothingIsDue()).isBetween(COUNT / STEP, 2 * COUNT / STEP);
         assertThat(released).as("bodies and error texts").isEqualTo(3 * COUNT);
-        assertThat(state.heapUsage(0).ofQueues()).isLessThan(2_000);
+        assertThat(state.heapUsage().ofQueues()).isLessThan(2_000);
     }
 
     @Test
@@ -275,7 +276,7 @@ class LargeBacklogTest {
         }
 
         assertThat(apply(new Command.Send("another", PLAIN))).isEqualTo(refused);
-        assertThat(state.heapUsage(Long.MAX_VALUE).ofQueues())
+        assertThat(state.heapUsage().ofQueues())
                 .as("the buckets of their ranges")
                 .isLessThan(16 << 20);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());

@@ -141,17 +141,22 @@ class ManyTenantsTest {
     }
 
     @Test
-    void tenantsAreChargedForTheHeapOfTheirMessagesAndDeadLetters() {
+    void tenantsAreChargedForTheHeapAndDiskOfTheirMessagesAndDeadLetters() {
         send("a", 30);
         node.reject("q", node.lease("q", 30), null);
-        assertThat(node.state.heapUsage(0).byTenant().get("q").get("a")).isPositive();
+        assertThat(node.state.usage("q", "a").heap()).isPositive();
         send("b", 20);
         node.send("q", Collections.nCopies(10, new OutgoingMessage(BODY, HOUR, -1)));
 
-        HeapUsage usage = node.state.heapUsage(0);
-        long each = usage.byQueue().get("q") / 60;
-        assertThat(usage.byTenant().get("q"))
-                .isEqualTo(Map.of("a", 30 * each, "b", 20 * each, TenantRules.NO_NAME, 10 * each));
+        long each = node.state.usage("q").messageHeap() / 60;
+        long disk = node.state.usage("q").disk() / 60;
+        Map.of("a", 30, "b", 20, TenantRules.NO_NAME, 10, "unknown", 0)
+                .forEach((tenant, count) -> assertThat(node.state.usage("q", tenant))
+                        .isEqualTo(new TenantUsage(count * each, count * disk)));
+
+        node.apply(new Command.Purge("q"));
+        assertThat(node.state.usage("q", "a").disk()).isEqualTo(30 * disk);
+        assertThat(node.state.usage("q", "b").disk()).isZero();
     }
 
     @Nested

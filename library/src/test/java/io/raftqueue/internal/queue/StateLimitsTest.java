@@ -214,16 +214,18 @@ class StateLimitsTest {
     }
 
     @Test
-    void theHeapUsageOfAQueueIsListedFromAThresholdAndEndsWithTheQueue() {
+    void theHeapUsageOfAQueueIsReportedWhenItChangesAndEndsWithTheQueue() {
         node.send("small", SMALL);
-        long before = node.state.heapUsage(Long.MAX_VALUE).ofQueues();
+        long before = node.state.heapUsage().ofQueues();
+        assertThat(node.state.pollChangedUsage()).containsExactly("small");
         send(100, outgoing(inGroup("g", SMALL)));
-        long bytes = node.state.heapUsage(Long.MAX_VALUE).ofQueues() - before;
+        long bytes = node.state.heapUsage().ofQueues() - before;
 
-        assertThat(node.state.heapUsage(bytes).byQueue()).isEqualTo(Map.of("q", bytes));
-        assertThat(node.state.heapUsage(bytes + 1).byQueue()).isEmpty();
+        assertThat(node.state.usage("q").messageHeap()).isEqualTo(bytes);
+        assertThat(node.state.pollChangedUsage()).containsExactly("q");
         node.apply(new Command.DeleteQueue("q"));
-        assertThat(node.state.heapUsage(Long.MAX_VALUE).ofQueues()).isEqualTo(before);
+        assertThat(node.state.pollChangedUsage()).containsExactly("q");
+        assertThat(node.state.heapUsage().ofQueues()).isEqualTo(before);
     }
 
     @Test
@@ -277,8 +279,7 @@ class StateLimitsTest {
         node.send("plain", SMALL);
         node.send("q", new MessageBody(new byte[1], "", Map.of(), 1, "key"));
 
-        Map<String, Long> usage = node.state.heapUsage(0).byQueue();
-
-        assertThat(usage.get("q")).isGreaterThan(usage.get("plain"));
+        assertThat(node.state.usage("q").heap())
+                .isGreaterThan(node.state.usage("plain").heap());
     }
 }

@@ -112,7 +112,7 @@ class TopicLimitsTest {
     }
 
     private long heapOfTopic() {
-        return node.state.heapUsage(0).byQueue().get("t");
+        return node.state.usage("t").messageHeap();
     }
 
     @Test

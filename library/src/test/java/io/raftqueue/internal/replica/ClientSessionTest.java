@@ -216,7 +216,12 @@ class ClientSessionTest {
     private boolean completesInline(int count, Result result) {
         List<Runnable> handedOver = new ArrayList<>();
         var own = new ClientSession(
-                host, IsolatedCore.SELF, 1, core.membership.formatLevels(), core.heap, handedOver::add);
+                host,
+                IsolatedCore.SELF,
+                1,
+                core.membership.formatLevels(),
+                core.capacity.heap.inFlight(),
+                handedOver::add);
         List<CompletableFuture<Result>> callers = new ArrayList<>();
         while (callers.size() < count) {
             var call = new Submission(new Command.Purge("q"), new CompletableFuture<>(), lateResults::add, SECOND, 0);

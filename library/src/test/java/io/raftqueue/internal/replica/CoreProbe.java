@@ -32,7 +32,7 @@ public final class CoreProbe {
     }
 
     public static long heapInFlight(ReplicaFacade replica) {
-        return replica.core.heap.inFlight().used();
+        return replica.core.capacity.heap.inFlight().used();
     }
 
     public static ClockCheckpoint clockNote(ReplicaFacade replica) {

@@ -39,7 +39,7 @@ class ExpiredKeysTest {
     }
 
     private long heapBytes() {
-        return scenario.leader().core.state().heapUsage(0).ofQueues();
+        return scenario.leader().core.state().heapUsage().ofQueues();
     }
 
     private static OutgoingMessage keyed(int number) {

@@ -119,7 +119,8 @@ class JoinerSimulationTest {
                                 e.senderId(),
                                 e.senderAddress(),
                                 e.target(),
-                                new PeerMessage.MemberReport(CommandCodec.LEVEL, stuckAt))
+                                new PeerMessage.MemberReport(
+                                        CommandCodec.LEVEL, stuckAt, 1L << 40, PeerMessage.MemberReport.MAX_BYTES))
                         : e;
         join();
         sendUntil(8, 20, this::votes);

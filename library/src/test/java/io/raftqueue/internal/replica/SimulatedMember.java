@@ -66,6 +66,9 @@ final class SimulatedMember extends NoOpEvents {
     /** False for a member that stands for a release up to 0.5.0. */
     boolean sendsReports = true;
 
+    /** The heap of its next start. */
+    long heapBytes = 1L << 40;
+
     boolean up;
     /** Whether the data directory has been opened before. */
     private boolean startedBefore;
@@ -189,7 +192,7 @@ final class SimulatedMember extends NoOpEvents {
                 this::nanoTime,
                 this::wallMillis,
                 this,
-                new HeapBudget(1L << 40)));
+                new HeapBudget(heapBytes)));
         up = true;
         startedBefore = true;
         paused = false;

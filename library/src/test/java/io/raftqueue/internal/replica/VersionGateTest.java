@@ -275,14 +275,18 @@ class VersionGateTest {
     /** A newer node has taken the member's address, and the member's disconnect has not been noticed yet. */
     @Test
     void aConnectionNeverRaisesTheLevelThatAMemberHasStated() {
-        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL_8, 0));
+        node.receive(
+                core,
+                new PeerMessage.MemberReport(CommandCodec.LEVEL_8, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
         reportLevel(CommandCodec.LEVEL);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
     }
 
     @Test
     void aStatedLevelCountsWithoutAConnectionToTheMember() {
-        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL, 0));
+        node.receive(
+                core,
+                new PeerMessage.MemberReport(CommandCodec.LEVEL, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
         core.peerLost(IsolatedCore.LEADER);
         node.advance(core, 20);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
@@ -290,7 +294,9 @@ class VersionGateTest {
 
     @Test
     void connectionsCountAgainAfterARollbackToAReleaseThatStatesNothing() {
-        node.receive(core, new PeerMessage.MemberReport(CommandCodec.LEVEL, 0));
+        node.receive(
+                core,
+                new PeerMessage.MemberReport(CommandCodec.LEVEL, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
         reportLevel(CommandCodec.LEVEL_7);
         reportLevel(0);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_7);
@@ -306,7 +312,8 @@ class VersionGateTest {
         assertThat(node.sentMessages)
                 .filteredOn(PeerMessage.MemberReport.class::isInstance)
                 .hasSize(3)
-                .containsOnly(new PeerMessage.MemberReport(CommandCodec.LEVEL, core.appliedIndex()));
+                .containsOnly(new PeerMessage.MemberReport(
+                        CommandCodec.LEVEL, core.appliedIndex(), 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
     }
 
     /** Until it has its snapshot, a new member knows only the leader. */

@@ -40,6 +40,8 @@ record TenantLimits(@Nullable String refused, @Nullable String throttled, boolea
                         + queue.settings().get(Setting.TENANT_MAX_MESSAGES);
             } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT) && !heapFull) {
                 return "tenant " + tenant.name() + ", which has used up its share of the heap";
+            } else if (tenant.isAt(TenantStats.AT_DISK_LIMIT)) {
+                return "tenant " + tenant.name() + ", which has used up its share of the disk";
             }
         }
         return null;

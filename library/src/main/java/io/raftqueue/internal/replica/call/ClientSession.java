@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.net.PeerMessage.Forward;
@@ -87,8 +88,7 @@ public final class ClientSession {
         /** See {@link CommandCodec#capability}. */
         final String capability;
 
-        /** See {@link Growth#copies}. */
-        private final long copies;
+        private transient Growth growth;
 
         /** See {@link VersionGate#namesLeases}. */
         final boolean namesLeases;
@@ -115,7 +115,14 @@ public final class ClientSession {
                 Consumer<@Nullable Result> late,
                 long deadline,
                 long since) {
-            this(command, CommandCodec.encodedSize(command), growth, caller, late, deadline, since);
+            this(
+                    command,
+                    growth.disk.bytes > 0 ? (int) growth.disk.bytes : CommandCodec.encodedSize(command),
+                    growth,
+                    caller,
+                    late,
+                    deadline,
+                    since);
         }
 
         private Submission(
@@ -141,7 +148,7 @@ public final class ClientSession {
             this.endsBatch = command.unwrap().endsBatch();
             this.level = command.level();
             this.capability = CommandCodec.capability(command);
-            this.copies = growth.copies();
+            this.growth = growth;
             this.namesLeases = VersionGate.namesLeases(command);
         }
 
@@ -152,8 +159,22 @@ public final class ClientSession {
                     : VersionGate.rejection(this, nodeState);
         }
 
+        public Command command() {
+            return Objects.requireNonNull(command, "it is in a batch already");
+        }
+
+        public Growth growth() {
+            return growth;
+        }
+
+        /** Replaces the command with one that asks for no more, and that every member supports. */
+        public void restrictTo(Command restricted, Growth itsGrowth) {
+            command = restricted;
+            growth = itsGrowth;
+        }
+
         private Command takeCommand() {
-            Command taken = Objects.requireNonNull(command, "it is in a batch already");
+            Command taken = command();
             command = null;
             return taken;
         }
@@ -181,7 +202,7 @@ public final class ClientSession {
     }
 
     private final SessionHost host;
-    private final HeapCapacity heap;
+    private final HeapShare heap;
     private final Executor completions;
     private final UUID self;
     private final VersionGate gate;
@@ -207,7 +228,7 @@ public final class ClientSession {
 
     /** @param completions completes the futures of a large batch, off the Raft thread */
     public ClientSession(
-            SessionHost host, UUID self, long epoch, FormatLevels levels, HeapCapacity heap, Executor completions) {
+            SessionHost host, UUID self, long epoch, FormatLevels levels, HeapShare heap, Executor completions) {
         this.host = host;
         this.self = self;
         this.epoch = epoch;
@@ -247,7 +268,7 @@ public final class ClientSession {
             batch.sentAt = now;
             linger.onSent(now);
             inFlight.add(batch);
-            heap.inFlight().add(batch.heap);
+            heap.add(batch.heap);
             host.forward(batch.message);
         }
     }
@@ -305,7 +326,7 @@ public final class ClientSession {
         String nodeState = null; // computed once, because many calls may be rejected here
         while (!waiting.isEmpty() && packed.size() < MAX_BATCH_COMMANDS) {
             Submission call = waiting.element();
-            boolean fits = bytes + call.size <= MAX_BATCH_BYTES && copies + call.copies <= MAX_BATCH_COPIES;
+            boolean fits = bytes + call.size <= MAX_BATCH_BYTES && copies + call.growth.copies() <= MAX_BATCH_COPIES;
             if (isHeld(call) || (!packed.isEmpty() && !fits)) {
                 break;
             }
@@ -318,10 +339,10 @@ public final class ClientSession {
                 // Shed load: it would miss its deadline, and delay the calls behind it until all of them miss theirs.
                 nodeState = nodeState == null ? host.describeNode() : nodeState;
                 call.reject(deadlineTooClose(call, now, nodeState));
-            } else if (call.begin()) {
+            } else if (host.admit(call)) {
                 packed.add(call);
                 bytes += call.size;
-                copies += call.copies;
+                copies += call.growth.copies();
                 if (call.endsBatch) {
                     break;
                 }
@@ -474,7 +495,7 @@ public final class ClientSession {
         }
         while (!inFlight.isEmpty() && inFlight.element().serial <= serial) {
             Batch batch = inFlight.remove();
-            heap.onApplied(batch.heap);
+            release(batch);
             if (batch.serial < serial || results == null) {
                 // Happens only after installing a snapshot that no longer has the results of this batch.
                 failAsUnknown(batch.submissions, "its result was not retained");
@@ -488,6 +509,13 @@ public final class ClientSession {
         if (inFlight.isEmpty() && waiting.isEmpty()) {
             lastCompletedSentAt = 0; // or the time until the next call would count as this batch's latency
             responseNanos = 0;
+        }
+    }
+
+    private void release(Batch batch) {
+        heap.add(-batch.heap);
+        for (Submission call : batch.submissions) {
+            host.release(call.growth);
         }
     }
 
@@ -526,7 +554,7 @@ public final class ClientSession {
             return;
         }
         inFlight.remove();
-        heap.onApplied(batch.heap);
+        release(batch);
         List<Submission> unread = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             Submission s = batch.submissions.get(i);
@@ -584,7 +612,7 @@ public final class ClientSession {
     private List<Batch> drainInFlight() {
         List<Batch> ended = List.copyOf(inFlight);
         inFlight.clear();
-        ended.forEach(batch -> heap.onApplied(batch.heap));
+        ended.forEach(this::release);
         return ended;
     }
 

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.EncodedMessages;
 import io.raftqueue.internal.command.QueueMetadata;
@@ -12,11 +13,7 @@ import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.command.SubscriberStats;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,16 +28,21 @@ public final class Growth {
     private static final long NAME_BYTES = 48;
     private static final long KEY_BYTES = 72;
 
-    /** The queues that grow, with the tenants of their new tracked messages; an empty name stands for none. */
-    private final Map<String, Set<String>> tenantsByQueue = new TreeMap<>();
+    final Demand heap = new Demand();
 
-    private long bytes;
+    /** Its bytes are the encoded size of the command, or 0 if it stores no new message. */
+    final Demand disk = new Demand();
+
+    /** The queues that the command creates. */
+    Set<String> newQueues = Set.of();
+
+    private boolean mayBeRetry;
     private long copies;
 
     private Growth() {}
 
     /**
-     * Estimates a command. A lease of any size counts as one message, because a lease is small compared with the heap.
+     * Estimates a command.
      *
      * @param queues looks up a queue's stats by name, returning null if it does not exist
      */
@@ -49,27 +51,43 @@ public final class Growth {
         var growth = new Growth();
         if (command instanceof SendingCommand.AckAndSend ack) {
             growth.addAll(ack.sends(), queues);
-            growth.bytes = Math.max(0, growth.bytes - MESSAGE_BYTES); // it removes one
+            growth.heap.bytes = Math.max(0, growth.heap.bytes - MESSAGE_BYTES); // it removes one
+            growth.mayBeRetry = true;
         } else if (command instanceof SendingCommand.SendMany many) {
             growth.addAll(many.sends(), queues);
         } else if (command instanceof DeliveryCommand.Lease lease) {
-            growth.add(command.queue(), tracksMore(lease, queues.apply(command.queue())) ? MESSAGE_BYTES : 0);
-        } else if (command instanceof Command.Configure configure && configure.options() != null) {
-            growth.add(
-                    command.queue(), QueueMetadata.heapBytes(configure.options().putLabels()));
+            growth.add(command.queue(), MESSAGE_BYTES * newlyTracked(lease, queues.apply(command.queue())));
+        } else if (command instanceof Command.Configure configure) {
+            growth.findOrCreate(command.queue(), queues);
+            if (configure.options() != null) {
+                growth.add(
+                        command.queue(),
+                        QueueMetadata.heapBytes(configure.options().putLabels()));
+            }
         } else if (command instanceof Subscribe subscribe) {
-            growth.add(command.queue(), addedBytes(subscribe, queues.apply(command.queue())));
+            growth.add(command.queue(), addedBytes(subscribe, growth.findOrCreate(command.queue(), queues)));
+            subscribe.forEachOtherQueue(name -> growth.findOrCreate(name, queues));
         } else if (command.needsDiskSpace()) {
             growth.addBodies(command, queues);
         }
+        growth.disk.bytes = growth.disk.queues.isEmpty() ? 0 : CommandCodec.encodedSize(submitted);
         return growth;
     }
 
-    private static boolean tracksMore(DeliveryCommand.Lease lease, @Nullable ReplicatedQueueStats from) {
-        return from != null
-                && !lease.trackedOnly()
-                && from.available(true) > 0
-                && !from.deliveries().headTracked();
+    private @Nullable ReplicatedQueueStats findOrCreate(
+            String name, Function<String, @Nullable ReplicatedQueueStats> queues) {
+        ReplicatedQueueStats queue = queues.apply(name);
+        if (queue == null) {
+            newQueues = Demand.with(newQueues, name);
+        }
+        return queue;
+    }
+
+    /** Returns at most how many messages a lease begins to track, or 0 if its first message is tracked already. */
+    static long newlyTracked(DeliveryCommand.Lease lease, @Nullable ReplicatedQueueStats from) {
+        return from == null || lease.trackedOnly() || from.deliveries().headTracked()
+                ? 0
+                : Math.min(lease.max(), from.available(true));
     }
 
     /** A service repeats its subscription at every start, which must work however full the heap is. */
@@ -83,11 +101,14 @@ public final class Growth {
     }
 
     private void addAll(List<TargetedSend> sends, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        sends.forEach(send -> add(send.sending(), send.queue(), queues.apply(send.queue()), queues));
+        sends.forEach(send -> add(send.sending(), send.queue(), findOrCreate(send.queue(), queues), queues));
     }
 
     private void addBodies(Command command, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        ReplicatedQueueStats queue = queues.apply(command.queue());
+        ReplicatedQueueStats queue = findOrCreate(command.queue(), queues);
+        mayBeRetry = command instanceof SendingCommand.SendEach each
+                && each.mode() != null
+                && each.mode().retryId() != null;
         boolean mayTrackAll = settings(queue).requiresTracking(false, -1, -1)
                 || !subscribers(queue).isEmpty();
         EncodedMessages encoded = command.encodedBodies();
@@ -96,6 +117,8 @@ public final class Growth {
                 add(sendEach.sendings().get(i), command.queue(), queue, queues);
             } else if (mayTrackAll || encoded == null || !encoded.isBare(i)) {
                 add(new OutgoingMessage(command.body(i), -1, -1), command.queue(), queue, queues);
+            } else {
+                disk.add(command.queue(), null, 0);
             }
         }
     }
@@ -110,7 +133,10 @@ public final class Growth {
         if (copies > Subscriber.MAX_COPIES) {
             return; // the state will refuse it
         }
-        add(name, sending.message().key() == null ? 0 : KEY_BYTES);
+        if (sending.message().key() != null) {
+            mayBeRetry = true;
+            heap.add(name, sending.message().tenant(), KEY_BYTES);
+        }
         if (subscribers.isEmpty()) {
             addStored(sending, name, queue);
         }
@@ -125,24 +151,26 @@ public final class Growth {
         boolean grouped = sending.message().group() != null;
         boolean named = sending.scheduling().isNamed();
         String tenant = sending.message().tenant();
+        disk.add(name, tenant, 0);
         if (named
                 || tenant != null
                 || sending.scheduling().priority() > 0
                 || settings(queue).requiresTracking(grouped, sending.delayMillis(), sending.timeToLiveMillis())) {
-            add(
+            heap.add(
                     name,
+                    tenant,
                     MESSAGE_BYTES
                             + (named ? NAME_BYTES : 0)
                             + (tenant != null ? TENANT_BYTES : 0)
                             + (grouped ? GROUP_BYTES : 0));
-            tenants(name).add(Objects.requireNonNullElse(tenant, ""));
         }
     }
 
+    /** Adds heap bytes that belong to no tenant. */
     private void add(String queue, long more) {
         if (more > 0) {
-            bytes += more;
-            tenantsByQueue.computeIfAbsent(queue, name -> new TreeSet<>());
+            heap.bytes += more;
+            heap.queues = Demand.with(heap.queues, queue);
         }
     }
 
@@ -156,7 +184,7 @@ public final class Growth {
 
     /** Returns the heap bytes by which the state grows. */
     public long bytes() {
-        return bytes;
+        return heap.bytes;
     }
 
     /** Returns the number of messages for topics, each multiplied by the subscriptions of its topic. */
@@ -164,13 +192,8 @@ public final class Growth {
         return copies;
     }
 
-    /** Returns the queues that grow; at least one unless {@link #bytes} is 0. */
-    Set<String> queues() {
-        return tenantsByQueue.keySet();
-    }
-
-    /** Returns the tenants that get tracked messages in one of the {@link #queues}. */
-    Set<String> tenants(String queue) {
-        return Objects.requireNonNull(tenantsByQueue.get(queue));
+    /** Whether the command has a key, a retry id or an ack, by which the state could know it. */
+    public boolean mayBeRetry() {
+        return mayBeRetry;
     }
 }

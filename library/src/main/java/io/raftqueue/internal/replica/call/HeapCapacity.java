@@ -7,25 +7,26 @@ import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.TenantUsage;
+import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.ReleasedPhrase;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.Map;
+import io.raftqueue.internal.text.Shortage;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,22 +44,28 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
  *
- * <p>In-flight requests count together with the state, because they are about to become part of it.
+ * <p>Every member stores what any accepts, so the limits are those of the voter with the smallest heap.
+ *
+ * <p>However full the heap is, each queue may lease a few messages from {@link MemoryLimits#leaseReserve}.
  *
  * <p>Outcomes cause no rejection. They take what the rest of the state leaves: see {@link #outcomeLimit}.
+ *
+ * <p>Owned by the Raft thread, except where a method says otherwise.
  */
 public final class HeapCapacity implements AutoCloseable {
     private static final long MESSAGE_BYTES = Growth.MESSAGE_BYTES;
-    private static final long TENANT_BYTES = Growth.TENANT_BYTES;
 
-    private static final int RESERVE_FACTOR = 2;
-    private static final int TENANT_FACTOR = 8;
+    private static final ShareRule QUEUES = new ShareRule(2);
+    private static final ShareRule TENANTS = new ShareRule(8);
+    private static final ShareRule LOG_INDEX = new ShareRule(16);
+
+    /** What the lease reserve sets aside for one message, which may fail and get an error text. */
+    private static final int RESERVED_LEASE_BYTES = 48;
+
+    private static final int MAX_RESERVED_LEASES = 1_000;
 
     /** Records that all queues share can grow without admission. They may take only seven eighths of the reserve. */
     private static final int GUARANTEED_RESERVE_DIVISOR = 8;
-
-    /** A queue with less counts as empty. */
-    private static final long MIN_LISTED_BYTES = 2_048;
 
     /** The limit for outcomes changes in this many steps, because each change is a log entry. */
     private static final int OUTCOME_STEPS = 8;
@@ -66,43 +73,45 @@ public final class HeapCapacity implements AutoCloseable {
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private static final long REJECTION_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
-
     private static final String REMEDY = "It recovers as its messages are acknowledged and its keys expire; or requeue"
             + " or delete its dead letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
-    private final MemoryLimits limits;
+    private final MemoryLimits ownLimits;
+    private final QueueUsages usages;
+    private final Shares shares;
     private final LongSupplier nanoTime;
-    private final AtomicLong nextCollection;
+
     private final HeapShare state;
 
     private final HeapShare outcomes;
     private final HeapShare inFlight;
 
-    /** The bytes of completed requests, which may now be part of the state. */
-    private long appliedBytes;
+    /** The queues that admitted commands are about to create. */
+    private final Set<String> newQueues = new HashSet<>();
 
-    private volatile HeapUsage usage = new HeapUsage(0, 0, Map.of(), Map.of());
+    private volatile HeapUsage usage = new HeapUsage(0, 0, 0);
+    private volatile long logIndexBytes;
+
+    /** Those of the smallest voter. */
+    private volatile MemoryLimits limits;
+
+    /** Null if that is this node. */
+    private @Nullable String smallestVoter;
 
     /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
-    private volatile boolean heapShort;
+    private boolean heapShort;
 
-    private record RejectedSend(long bytes, long nanos) {}
+    private long nextCollection;
 
-    /** The last one of each queue. Sends of that size may keep failing although the smallest would fit. */
-    private final Map<String, RejectedSend> rejectedSends = new ConcurrentHashMap<>();
-
-    private record Tenant(String queue, String name) {}
-
-    /** Likewise for the tenants that were rejected ahead of their queue. */
-    private final Map<Tenant, RejectedSend> rejectedTenants = new ConcurrentHashMap<>();
-
-    public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
+    public HeapCapacity(HeapBudget budget, QueueUsages usages, LongSupplier nanoTime) {
+        this.usages = usages;
+        this.shares = new Shares(new Heap(), TENANTS, usages, nanoTime);
+        this.ownLimits = budget.limits();
         this.nanoTime = nanoTime;
-        this.nextCollection = new AtomicLong(nanoTime.getAsLong());
+        this.nextCollection = nanoTime.getAsLong();
         this.limits = budget.limits();
         this.state = budget.share();
         this.outcomes = budget.share();
@@ -114,45 +123,101 @@ public final class HeapCapacity implements AutoCloseable {
         return inFlight;
     }
 
-    /**
-     * Records a completed request. It still counts until the next {@link #refresh} measures what it added to the state.
-     * Called on the Raft thread.
-     */
-    void onApplied(long bytes) {
-        appliedBytes += bytes;
-    }
-
-    /** Measures the state's heap usage. Called on the Raft thread. */
-    public void refresh(QueueState now) {
-        // Below half of the limit, listing the queues is not worth its time.
-        boolean large = state.used() + inFlight.used() > limits.stateForSends() / 2;
-        HeapUsage measured = now.heapUsage(large ? MIN_LISTED_BYTES : Long.MAX_VALUE);
-        if (!large && charged(measured.total()) > limits.stateForSends() / 2) {
-            measured = now.heapUsage(MIN_LISTED_BYTES);
-        }
-        usage = measured;
-        state.add(charged(measured.total()) - state.used());
+    /** Measures what has changed in the state. */
+    public void measure(QueueState now) {
+        usages.measure(now);
+        usage = now.heapUsage();
+        state.add(charged(usage.ofQueues() + usage.shared()) + usage.fixed() + logIndexBytes - state.used());
         outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
-        heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
-        inFlight.add(-appliedBytes);
-        appliedBytes = 0;
-        rejectedSends.values().removeIf(this::isOutdated);
-        rejectedTenants.values().removeIf(this::isOutdated);
     }
 
-    private boolean isOutdated(RejectedSend send) {
-        return nanoTime.getAsLong() - send.nanos() > REJECTION_MEMORY_NANOS;
+    /** Like {@link #measure}, and also asks the JVM, which is too slow to do for each entry. */
+    public void refresh(QueueState now) {
+        shares.forgetOldRefusals();
+        measure(now);
+        heapShort =
+                state.used() > ownLimits.stateInShortHeap() && state.budget().isHeapShort();
     }
 
-    /** Adds room for the pages that exist twice while a snapshot is written. */
+    /** Sets the heap bytes of the log's index, which count from the next measurement on. */
+    public void setLogIndexBytes(long bytes) {
+        logIndexBytes = bytes;
+    }
+
+    /** Sets the voter with the smallest heap. This node's own heap applies if it is no larger. */
+    public void setSmallestVoter(String id, long heap) {
+        boolean smaller = heap < ownLimits.heap();
+        limits = smaller ? new MemoryLimits(heap) : ownLimits;
+        smallestVoter = smaller ? id : null;
+    }
+
+    /** Returns the bytes that count toward the limits. Thread-safe. */
+    public long used() {
+        return state.used();
+    }
+
+    /** Returns the smallest heap whose reserve would still hold the state. */
+    public long neededHeap() {
+        return (long) ((double) state.used() * ownLimits.heap() / ownLimits.stateWithReserve());
+    }
+
+    /** Returns the bytes from which the largest queues are refused. Thread-safe. */
+    public long limit() {
+        return limits.stateForSends();
+    }
+
+    /** Returns the part of {@link #used} that is only set aside for snapshots. */
+    long snapshotAllowance() {
+        return state.used() - usage.total() - logIndexBytes;
+    }
+
     private static long charged(long bytes) {
-        return bytes + bytes / 2;
+        return QueueUsage.withSnapshotAllowance(bytes);
+    }
+
+    private final class Heap implements Shares.Resource {
+        @Override
+        public long heldBy(QueueUsage queue) {
+            return queue.chargedHeap();
+        }
+
+        @Override
+        public long heldBy(TenantUsage tenant) {
+            return charged(tenant.heap());
+        }
+
+        @Override
+        public long together(long one, long other) {
+            return one + other;
+        }
+
+        @Override
+        public long heldByAll() {
+            return charged(usage.ofQueues());
+        }
+
+        @Override
+        public long room(long held, long pending, boolean drains) {
+            return roomOfQueues(held, pending, drains);
+        }
+    }
+
+    private long roomOfQueues(long held, long pending, boolean drains) {
+        // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
+        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
+        long used = state.used() + pending;
+        long remaining = limits.stateWithReserve() - used;
+        long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
+        return Math.max(
+                limit - used, QUEUES.roomWithMargin(held, Math.max(remaining, guaranteed), limits.stateWithReserve()));
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
     public boolean hasRoomForCopies(long bytes) {
         return bytes
-                <= Math.max(limits.stateInShortHeap(), limits.stateWithReserve() - usage.total() - outcomes.used());
+                <= Math.max(
+                        ownLimits.stateInShortHeap(),
+                        ownLimits.stateWithReserve() - state.used() + snapshotAllowance() - outcomes.used());
     }
 
     /**
@@ -162,9 +227,9 @@ public final class HeapCapacity implements AutoCloseable {
      * @param countedBytes what they count now
      */
     public long outcomeLimit(long countedBytes) {
-        long step = limits.outcomes() / OUTCOME_STEPS;
-        long steps = Math.min(OUTCOME_STEPS, (limits.stateWithReserve() - state.used()) / 3 * 2 / step);
-        if (countedBytes > limits.stateInShortHeap() && state.budget().isHeapShort()) {
+        long step = ownLimits.outcomes() / OUTCOME_STEPS;
+        long steps = Math.min(OUTCOME_STEPS, (ownLimits.stateWithReserve() - state.used()) / 3 * 2 / step);
+        if (countedBytes > ownLimits.stateInShortHeap() && state.budget().isHeapShort()) {
             steps = Math.min(steps, (countedBytes + step - 1) / step);
         }
         return Math.max(1, steps) * step;
@@ -172,183 +237,209 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Whether leases of this queue's untracked messages are rejected. Thread-safe. */
     public boolean refusesLeases(String queue) {
-        return isFull(queue, MESSAGE_BYTES, limits.stateForLeases());
+        return leasable(queue, 0, 0) == 0;
     }
 
-    /**
-     * Returns the command to submit in place of this one. Tenants take turns with the untracked messages, so while those are
-     * rejected, a lease must pass over them. Thread-safe.
-     */
+    private long leasable(String queue) {
+        return leasable(queue, shares.pending(new Shares.User(queue, null)), shares.pending());
+    }
+
+    /** Returns how many untracked messages of a queue may be leased, within its share or from the reserve. */
+    private long leasable(String queue, long ownPending, long pending) {
+        long reserved = limits.leaseReserve() / RESERVED_LEASE_BYTES / Math.max(1, usage.queues());
+        long unused = Math.max(1, Math.min(MAX_RESERVED_LEASES, reserved))
+                - usages.of(queue).trackedMessages()
+                - ownPending / MESSAGE_BYTES;
+        return Math.max(unused, leasableInShare(queue, ownPending, pending));
+    }
+
+    /** The queue's keys do not count, because its consumers can do nothing about them. */
+    private long leasableInShare(String queue, long ownPending, long pending) {
+        return roomOfQueues(charged(usages.of(queue).messageHeap()) + ownPending, pending, true) / MESSAGE_BYTES;
+    }
+
+    /** Returns the command to submit in place of this one: a lease must track no more new messages than fit. */
     public Command restrict(Command submitted, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        if (!(submitted.unwrap() instanceof DeliveryCommand.Lease lease) || !refusesLeases(lease.queue())) {
+        if (!(submitted.unwrap() instanceof DeliveryCommand.Lease lease)) {
             return submitted;
         }
         ReplicatedQueueStats queue = queues.apply(lease.queue());
-        if (queue == null || !queue.deliveries().trackedAmongTenants()) {
-            return submitted;
+        long leasable = leasable(lease.queue());
+        DeliveryCommand.Lease restricted =
+                queue == null || leasable >= lease.max() ? lease : limit(lease, queue, (int) leasable);
+        if (lease.consumer() != null && leasableInShare(lease.queue(), 0, 0) == 0) {
+            restricted = restricted.withoutConsumer(); // a name takes as much as ten messages
         }
         return submitted instanceof ClientCommand client
-                ? new ClientCommand(client.session(), client.request(), client.position(), lease.asTrackedOnly())
-                : lease.asTrackedOnly();
+                ? new ClientCommand(client.session(), client.request(), client.position(), restricted)
+                : restricted;
+    }
+
+    private DeliveryCommand.Lease limit(DeliveryCommand.Lease lease, ReplicatedQueueStats queue, int leasable) {
+        // Tenants take turns with the untracked messages, so while those are rejected, a lease must pass over them.
+        boolean trackedOnly = leasable > 0
+                ? queue.deliveries().headTracked()
+                : Growth.newlyTracked(lease, queue) == 0 || queue.deliveries().trackedAmongTenants();
+        if (trackedOnly && Feature.TRACKED_LEASES.isIn(usages.state().level())) {
+            return lease.asTrackedOnly();
+        }
+        return leasable > 0 ? lease.withMax(leasable) : lease;
     }
 
     /** Whether sends that add a tracked message or a key to this queue are rejected. Thread-safe. */
     public boolean refusesSends(String queue) {
-        RejectedSend last = rejectedSends.get(queue);
-        return isFull(queue, last == null ? MESSAGE_BYTES : last.bytes(), limits.stateForSends());
+        return shares.refuses(queue);
     }
 
-    private long usedBy(String queue) {
-        return charged(usage.byQueue().getOrDefault(queue, 0L));
-    }
-
-    private boolean isFull(String queue, long addedBytes, long limit) {
-        long pending = inFlight.used() + addedBytes;
-        if (addedBytes == 0 || state.used() + pending <= limit) {
-            return false;
-        }
-        return usedBy(queue) + addedBytes > RESERVE_FACTOR * remainingReserve(pending);
-    }
-
-    private long remainingReserve(long pending) {
-        return Math.max(
-                limits.stateWithReserve() - state.used() - pending,
-                (limits.stateWithReserve() - charged(usage.ofQueues()) - pending) / GUARANTEED_RESERVE_DIVISOR);
-    }
-
-    /** Whether sends of this tenant are rejected, although the queue may still accept those of others. Thread-safe. */
+    /** Whether sends of this tenant are rejected, although the queue may still accept those of others. */
     public boolean refusesSends(String queue, String tenant) {
-        RejectedSend last = rejectedTenants.get(new Tenant(queue, tenant));
-        long bytes = last == null ? MESSAGE_BYTES + TENANT_BYTES : last.bytes();
-        return isFull(queue, bytes, limits.stateForSends())
-                || fullTenants(queue, queue, inFlight.used() + bytes, limits.stateForSends())
-                        .contains(tenant);
+        return shares.refuses(queue, tenant);
     }
 
-    /**
-     * Returns the tenants of a queue that hold too much in relation to how much {@code largest} may still grow; none if that
-     * is full.
-     */
-    private Set<String> fullTenants(String queue, String largest, long pending, long limit) {
-        Map<String, Long> tenants = usage.byTenant().getOrDefault(queue, Map.of());
-        if (tenants.isEmpty() || isFull(largest, MESSAGE_BYTES + TENANT_BYTES, limit)) {
-            return Set.of();
-        }
-        long room = Math.max(
-                limit - state.used() - pending,
-                (RESERVE_FACTOR * remainingReserve(pending) - usedBy(largest)) / (RESERVE_FACTOR + 1));
-        return tenants.entrySet().stream()
-                .filter(tenant -> charged(tenant.getValue()) > TENANT_FACTOR * Math.max(0, room))
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
-    }
-
-    /**
-     * Returns the exception for a send in which a full tenant has a message, or null.
-     *
-     * @param largest of the queues that grow. It will be full first, but may have no tenants: a topic holds only the keys
-     */
-    private @Nullable OverloadedException tenantRejection(Growth growth, String largest, long limit) {
-        if (usage.byTenant().isEmpty()) {
-            return null;
-        }
-        Map<String, Long> bytes = usage.byQueue();
-        return growth.queues().stream()
-                .sorted(Comparator.comparingLong(queue -> -bytes.getOrDefault(queue, 0L)))
-                .flatMap(queue -> Stream.ofNullable(tenantRejection(growth, queue, largest, limit)))
-                .findFirst()
-                .orElse(null);
-    }
-
-    private @Nullable OverloadedException tenantRejection(Growth growth, String queue, String largest, long limit) {
-        long pending = inFlight.used() + growth.bytes(); // read once, because requests complete meanwhile
-        for (String tenant : fullTenants(queue, largest, pending, limit)) {
-            if (growth.tenants(queue).contains(tenant)) {
-                // With the requests in flight, or the tenant would be reported only while they are.
-                rejectedTenants.put(new Tenant(queue, tenant), new RejectedSend(pending, nanoTime.getAsLong()));
-                return new OverloadedException(
-                        ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, queue, tenant.isEmpty() ? null : tenant),
-                        "not stored: "
-                                + (tenant.isEmpty()
-                                        ? "the messages without a tenant have"
-                                        : "tenant " + tenant + " has")
-                                + " " + ReleasedPhrase.TENANT_HEAP_FULL + " in this node's heap: queue " + queue
-                                + " takes "
-                                + size(usedBy(queue)) + " of " + size(limits.heap())
-                                + (largest.equals(queue) ? "" : ", and queue " + largest + " " + size(usedBy(largest)))
-                                + ". Other tenants can still send. It recovers as its messages are acknowledged; or purge the"
-                                + " tenant, set tenantMaxMessages, or give all nodes more heap");
-            }
-        }
-        return null;
-    }
-
-    /** Returns the exception that rejects this command, or null if there is capacity. Thread-safe. */
-    @Nullable
-    public OverloadedException rejection(Command submitted, Growth growth) {
-        long addedBytes = growth.bytes();
-        if (addedBytes == 0) {
-            return null;
-        }
+    /** Returns the exception that rejects this command, or null if there is capacity. */
+    public @Nullable OverloadedException rejection(Command submitted, Growth growth) {
         Command command = submitted.unwrap();
-        boolean leases = command instanceof DeliveryCommand.Lease;
-        // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
-        boolean drains = leases || command instanceof SendingCommand.AckAndSend;
-        String queue = Collections.max(growth.queues(), Comparator.comparingLong(this::usedBy));
-        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        OverloadedException ofTenant = tenantRejection(growth, queue, limit);
-        if (ofTenant != null) {
-            return ofTenant;
-        } else if (isFull(queue, addedBytes, limit)) {
-            if (!drains) {
-                rejectedSends.put(queue, new RejectedSend(addedBytes, nanoTime.getAsLong()));
-            }
-            return leases
-                    ? leaseRejection(
-                            queue, cause(queue) + ". Its retries are still delivered, and takes still work. " + REMEDY)
-                    : new OverloadedException(
-                            ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
-                            "not stored: " + cause(queue) + ". Plain sends, takes and leases still work. " + REMEDY);
-        } else if (heapShort && !drains && isHeapStillShort()) {
+        if (command instanceof DeliveryCommand.Lease) {
+            return growth.bytes() == 0 ? null : leaseRejection(command.queue(), growth.heap);
+        }
+        boolean drains = command instanceof SendingCommand.AckAndSend;
+        Shares.Holding excess = shares.excess(command.queue(), growth.heap, drains);
+        if (excess != null) {
+            return sendRejection(excess, growth.heap);
+        } else if (growth.bytes() > 0 && heapShort && !drains && isHeapStillShort()) {
             return new OverloadedException(
                     ErrorCause.of(ErrorCode.HEAP_FULL),
                     "not stored: the heap of this JVM is nearly full after garbage collection;"
-                            + " tracked messages and idempotency keys take " + size(state.used())
+                            + " tracked messages and idempotency keys take " + ByteText.of(state.used())
                             + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
                             + " the application's own memory, or give it more heap");
+        }
+        OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
+        return ofCreation != null ? ofCreation : indexRejection(growth.disk);
+    }
+
+    private OverloadedException sendRejection(Shares.Holding excess, Demand demand) {
+        String queue = excess.user().queue();
+        String tenant = excess.user().tenant();
+        if (shares.isVictim(excess, demand)) {
+            return new OverloadedException(
+                    ErrorCause.of(ErrorCode.HEAP_FULL),
+                    "not stored: " + heapName() + " has no room for this request: " + excess.describe()
+                            + describeOthers(excess)
+                            + ". Plain sends, takes and leases still work; send smaller batches, consume or purge the largest queues,"
+                            + " or give all nodes more heap");
+        } else if (tenant == null) {
+            return new OverloadedException(
+                    ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
+                    "not stored: " + cause(excess) + ". Plain sends, takes and leases still work. " + REMEDY);
+        }
+        return new OverloadedException(
+                ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, queue, tenant.isEmpty() ? null : tenant),
+                "not stored: "
+                        + (tenant.isEmpty() ? "the messages without a tenant have " : "tenant " + tenant + " has ")
+                        + ReleasedPhrase.TENANT_HEAP_FULL + " in " + heapName() + ": " + excess.describe()
+                        + describeOthers(excess)
+                        + ". Other tenants can still send. It recovers as its messages are acknowledged and its keys expire; or purge the"
+                        + " tenant, set tenantMaxMessages, or give all nodes more heap");
+    }
+
+    /** The queues themselves, apart from their content, count as one user. */
+    private @Nullable OverloadedException creationRejection(Set<String> queues) {
+        long pending = (long) HeapUsage.QUEUE_BYTES * newQueues.size();
+        List<String> missing = queues.stream()
+                .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
+                .toList();
+        if ((long) HeapUsage.QUEUE_BYTES * missing.size()
+                <= roomOfQueues(usage.fixed() + pending, shares.pending() + pending, false)) {
+            return null;
+        }
+        return new OverloadedException(
+                ErrorCause.of(ErrorCode.HEAP_FULL),
+                "not applied: queue " + missing.get(0) + " was not created, because " + heapName()
+                        + " has no room for it: "
+                        + usage.queues() + " queues take " + ByteText.of(usage.fixed()) + " without their content"
+                        + describeOthers(new Shares.Holding(new Shares.User(missing.get(0), null), 0, usage.fixed()))
+                        + ". Delete unused queues, or give all nodes more heap");
+    }
+
+    /** The log does not index by queue alone, so each queue is charged by its part of the disk. */
+    private @Nullable OverloadedException indexRejection(Demand disk) {
+        long remaining = limits.logIndex() - logIndexBytes;
+        if (LOG_INDEX.allows(logIndexBytes, 1, remaining)) {
+            return null;
+        }
+        for (String queue : disk.queues) {
+            long held = (long) ((double) logIndexBytes * usages.of(queue).disk() / Math.max(1, usages.diskBytes()));
+            if (held > 0 && !LOG_INDEX.allows(held, 1, remaining)) {
+                return new OverloadedException(
+                        ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
+                        "not stored: queue " + queue + " has used up its share of " + heapName()
+                                + ": the index of its messages takes about "
+                                + ByteText.of(held) + ", and that of all queues " + ByteText.of(logIndexBytes) + " of "
+                                + ByteText.of(limits.heap())
+                                + ". Consume or purge its messages, or give all nodes more heap");
+            }
         }
         return null;
     }
 
-    private String cause(String queue) {
-        String largest = usage.byQueue().entrySet().stream()
-                .max(Map.Entry.comparingByValue())
-                .map(Map.Entry::getKey)
-                .orElse(queue);
-        return "queue " + queue + " has used up its share of this node's heap: its leased, delayed, retried, dead,"
-                + " grouped, prioritized and named messages and its idempotency keys take " + size(usedBy(queue))
-                + (largest.equals(queue) ? "" : ", those of queue " + largest + " " + size(usedBy(largest)))
-                + ", and all queues with the requests in flight " + size(state.used() + inFlight.used()) + " of "
-                + size(limits.heap());
+    /** Counts what an admitted command will add, until {@link #release}. */
+    public void reserve(Growth growth) {
+        shares.reserve(growth.heap);
+        newQueues.addAll(growth.newQueues);
     }
 
-    private static String size(long bytes) {
-        return bytes < 10 << 20 ? (bytes >> 10) + " KiB" : (bytes >> 20) + " MiB";
+    /** Called when the command was applied, or never will be. */
+    public void release(Growth growth) {
+        shares.release(growth.heap);
+        growth.newQueues.forEach(newQueues::remove);
+    }
+
+    /** Returns a description for operators, or null while enough heap is left. */
+    public @Nullable Shortage shortage() {
+        return shares.shortage(
+                "heap",
+                used(),
+                limit(),
+                smallestVoter == null ? "" : " on " + smallestVoter + ", the smallest voter",
+                "Consume or purge their messages, requeue or delete dead letters, shorten deduplicationWindow, or give all nodes more heap.");
+    }
+
+    private String heapName() {
+        return smallestVoter == null ? "this node's heap" : "the heap of " + smallestVoter + ", the smallest voter";
+    }
+
+    private String cause(Shares.Holding queue) {
+        return queue.name() + " has used up its share of " + heapName() + ": its leased, delayed, retried, dead,"
+                + " grouped, prioritized and named messages and its idempotency keys take " + ByteText.of(queue.bytes())
+                + describeOthers(queue);
+    }
+
+    private String describeOthers(Shares.Holding refused) {
+        return shares.describeLarger(refused) + ", and all queues take " + ByteText.of(state.used() + shares.pending())
+                + " of " + ByteText.of(limits.heap());
     }
 
     /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */
     private boolean isHeapStillShort() {
         long now = nanoTime.getAsLong();
-        long due = nextCollection.get();
-        if (now - due >= 0 && nextCollection.compareAndSet(due, now + COLLECTION_INTERVAL_NANOS)) {
+        if (now - nextCollection >= 0) {
+            nextCollection = now + COLLECTION_INTERVAL_NANOS;
             state.budget().collectGarbage();
         }
         return state.budget().isHeapShort();
     }
 
     /** Also logs the reason, because workers just keep waiting and see no exception. */
-    private OverloadedException leaseRejection(String queue, String reason) {
-        String text = "nothing was leased: " + reason;
+    private @Nullable OverloadedException leaseRejection(String queue, Demand demand) {
+        var user = new Shares.User(queue, null);
+        if (leasable(queue) > 0) {
+            demand.users = List.of(user);
+            return null;
+        }
+        String text = "nothing was leased: "
+                + cause(new Shares.Holding(user, 0, usages.of(queue).chargedHeap()))
+                + ". Its retries are still delivered, and takes still work. " + REMEDY;
         warnings.add(text, nanoTime.getAsLong());
         return new OverloadedException(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue), text);
     }

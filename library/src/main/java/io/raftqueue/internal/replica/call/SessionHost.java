@@ -10,6 +10,16 @@ public interface SessionHost {
     /** Whether this member has caught up with a leader at least once since it started. */
     boolean hasReplayedLog();
 
+    /**
+     * Begins the call if there is capacity for it. Otherwise the host rejects it, now or later, or adds it again.
+     *
+     * @return whether it has begun
+     */
+    boolean admit(ClientSession.Submission call);
+
+    /** Called when an admitted command has left the session. */
+    void release(Growth growth);
+
     /** Sends the batch to the leader, or proposes it here. It may be lost. */
     void forward(Forward batch);
 

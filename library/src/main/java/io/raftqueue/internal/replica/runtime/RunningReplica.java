@@ -238,7 +238,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         Command command = core.restrict(submitted);
         Growth growth = Growth.of(command, core::queueStats);
         Submission call = submission(command, growth, late, deadlineNanos);
-        if (admit(call, core.rejection(command, growth))) {
+        if (admit(call, core.rejection(true))) {
             stack.raft.submit(() -> core.submit(call), () -> onDropped(call), 1);
         }
         return call.caller;
@@ -259,7 +259,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
                 Growth growth = Growth.of(command, core::queueStats);
                 Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
                 results.add(call.caller);
-                if (admit(call, core.rejection(command, growth))) {
+                if (admit(call, core.rejection(true))) {
                     admitted.add(call);
                 }
             }
@@ -368,7 +368,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
                 OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime()),
-                core.rejection(null, Growth.NONE),
+                core.rejection(false),
                 core::readBarrier);
     }
 

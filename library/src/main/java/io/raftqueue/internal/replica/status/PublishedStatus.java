@@ -40,17 +40,16 @@ public final class PublishedStatus {
         this.view = source.view(source.nanoTime());
     }
 
-    /** Publishes a new view if it has changed or is due, and returns whether it did. Called on the Raft thread. */
-    public boolean publish(long now, boolean changed) {
+    /** Publishes a new view if it has changed or is due. Called on the Raft thread. */
+    public void publish(long now, boolean changed) {
         readiness.tick(now);
         if (!changed && now - publishedAt < PUBLISH_INTERVAL_NANOS) {
-            return false;
+            return;
         }
         publishedAt = now;
         published = true;
         hashes.tick(now);
         view = source.view(now);
-        return true;
     }
 
     /** Returns the view that the Raft thread last published. */

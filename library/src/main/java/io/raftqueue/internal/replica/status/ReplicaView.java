@@ -4,12 +4,14 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.JoinProblem;
+import io.raftqueue.internal.text.Shortage;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** An immutable view of a replica, which the Raft thread publishes for other threads. */
-public record ReplicaView(Leadership leadership, Log log, Cluster cluster, Disks disks, Activity activity) {
+public record ReplicaView(
+        Leadership leadership, Log log, Cluster cluster, Disks disks, Activity activity, Usage usage) {
     /**
      * This node's role, and what it knows of the leader.
      *
@@ -55,4 +57,18 @@ public record ReplicaView(Leadership leadership, Log log, Cluster cluster, Disks
 
     /** This node's pending calls and outgoing snapshot transfers. */
     public record Activity(int pending, int transfers, long transferBytes) {}
+
+    /**
+     * What all queues together use of the limits that they share.
+     *
+     * @param diskLimit -1 if it is unknown
+     */
+    public record Usage(
+            long heap,
+            long heapLimit,
+            long disk,
+            long diskLimit,
+            int queues,
+            int queueLimit,
+            List<Shortage> shortages) {}
 }

@@ -43,7 +43,7 @@ final class StateHashes {
             return;
         }
         hashedAt = now;
-        if (state.heapUsage(Long.MAX_VALUE).total() <= MAX_INLINE_BYTES) {
+        if (state.heapUsage().total() <= MAX_INLINE_BYTES) {
             recordHash(index, state.hash());
             return;
         }

@@ -4,6 +4,9 @@ import static io.raftqueue.internal.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -24,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,9 +44,9 @@ class HeapCapacityTest {
 
     private long retainedHeap;
     private long garbage;
-    private HeapCapacity capacity =
-            new HeapCapacity(new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0), () -> 0);
-    private final QueueState state = new QueueState();
+    private HeapCapacity capacity = new HeapCapacity(
+            new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0), new QueueUsages(), () -> 0);
+    private QueueState state = new QueueState();
     private long serial;
     private long time;
 
@@ -112,7 +116,7 @@ class HeapCapacityTest {
     void limitedNodeBehavesAsOnASmallerHeap() {
         var whole = new HeapBudget(1L << 30);
         long free = whole.free();
-        capacity = new HeapCapacity(whole.limitedTo(600_000), () -> 0);
+        capacity = new HeapCapacity(whole.limitedTo(600_000), new QueueUsages(), () -> 0);
 
         assertThat(fillWithDelayed("q")).isBetween(12_000, 50_000);
 
@@ -125,13 +129,10 @@ class HeapCapacityTest {
         Command half = new SendingCommand.SendEach("q", Collections.nCopies(6_000, delayed()));
         Growth growth = Growth.of(half, state::stats);
         assertThat(isRejected(half)).isFalse();
-        capacity.inFlight().add(growth.bytes());
+        capacity.reserve(growth);
         assertThat(isRejected(half)).isTrue();
 
-        capacity.onApplied(growth.bytes());
-        assertThat(capacity.rejection(half, growth))
-                .as("until the state is sampled again")
-                .isNotNull();
+        capacity.release(growth);
         assertThat(isRejected(half)).isFalse();
     }
 
@@ -258,8 +259,8 @@ class HeapCapacityTest {
         assertThat(Growth.of(new SendingCommand.SendEach("t", List.of(delayed())), state::stats)
                         .bytes())
                 .isEqualTo(10 * Growth.MESSAGE_BYTES);
-        assertThat(fillWithDelayed("t")).isBetween(1_200, 6_000);
-        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
+        assertThat(fillWithDelayed("t")).isBetween(1_000, 6_000);
+        assertThat(state.heapUsage().total()).isLessThan(600_000 / 16 * 11);
     }
 
     @Test
@@ -281,7 +282,7 @@ class HeapCapacityTest {
         for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
             apply(keyedAs("large", sent));
         }
-        assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large has used up", "queue q");
+        assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large has used up", "queue t");
         assertThat(isRejected(keyedAs("small", sent))).isFalse();
     }
 
@@ -382,26 +383,28 @@ class HeapCapacityTest {
             apply(new DeliveryCommand.Nack("q", leased.queueUid(), deliveries(leased), NackType.REJECT, 0, error));
         }
 
-        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
+        assertThat(state.heapUsage().total()).isLessThan(600_000 / 16 * 11);
         assertUnharmed("healthy");
     }
 
     @Test
     void eachFurtherOutageLeavesRoomToo() {
+        List.of("r", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
         failUntilRejected("q", NackType.REJECT);
         failUntilRejected("r", NackType.RETRY);
 
         assertThat(rejection(new DeliveryCommand.Lease("r", 1, 0, 0, 7)))
-                .hasMessageContainingAll("queue r has used up", "those of queue q");
+                .hasMessageContainingAll("queue r has used up", "queue q takes");
         assertUnharmed("healthy");
     }
 
     @Test
     void manyOutagesTogetherAreBounded() {
+        IntStream.range(0, 40).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
         for (int queue = 0; queue < 40; queue++) {
             failUntilRejected("q" + queue, NackType.REJECT);
         }
-        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
+        assertThat(state.heapUsage().total()).isLessThan(600_000 / 16 * 11);
     }
 
     @Test
@@ -475,11 +478,11 @@ class HeapCapacityTest {
     @Test
     void snapshotMayCopyOnlyWhatFitsBesideTheState() {
         fillWithDelayed("q");
-        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total())).isTrue();
+        assertThat(capacity.hasRoomForCopies(state.heapUsage().total())).isTrue();
 
         failUntilRejected("q", NackType.REJECT);
-        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total() / 2)).isTrue();
-        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total())).isFalse();
+        assertThat(capacity.hasRoomForCopies(state.heapUsage().total() / 2)).isTrue();
+        assertThat(capacity.hasRoomForCopies(state.heapUsage().total())).isFalse();
     }
 
     private void assertUnharmed(String queue) {
@@ -517,8 +520,12 @@ class HeapCapacityTest {
 
     private int fail(String queue, NackType failure) {
         apply(new Command.SendAll(queue, Collections.nCopies(100, PLAIN)));
-        var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, 100, 0, 0, 7));
+        var leased =
+                (Result.Leased) apply(capacity.restrict(new DeliveryCommand.Lease(queue, 100, 0, 0, 7), state::stats));
         apply(new DeliveryCommand.Nack(queue, leased.queueUid(), deliveries(leased), failure, 1_000, null));
+        if (leased.count() < 100) {
+            apply(new Command.Take(queue, 100 - leased.count()));
+        }
         return leased.count();
     }
 
@@ -544,7 +551,7 @@ class HeapCapacityTest {
         return rejection(command) != null;
     }
 
-    private RuntimeException rejection(Command command) {
+    private RaftQueueException rejection(Command command) {
         capacity.refresh(state);
         return capacity.rejection(command, Growth.of(command, state::stats));
     }
@@ -567,35 +574,22 @@ class HeapCapacityTest {
     }
 
     @Test
-    void aTenantIsReportedAlthoughRequestsCompleteDuringItsRefusal() throws InterruptedException {
+    void aTenantIsReportedAlthoughTheRequestsThatCausedItsRefusalHaveCompleted() {
         fillWithTenant("large", 1_000);
-        long inFlight = Growth.of(sendAs("large", 1_000), state::stats).bytes();
-        Command send = sendAs("large", 1);
-        assertThat(isRejected(send)).isFalse();
-        Growth growth = Growth.of(send, state::stats);
-        var requests = new Thread(() -> {
-            for (long bytes = inFlight; !Thread.interrupted(); bytes = -bytes) {
-                capacity.inFlight().add(bytes);
-            }
-        });
-        requests.start();
-        try {
-            for (int refusals = 0; refusals < 5_000; ) {
-                var refusal = capacity.rejection(send, growth);
-                if (refusal != null && refusal.getMessage().contains("tenant large")) {
-                    refusals++;
-                    assertThat(capacity.refusesSends("q", "large")).isTrue();
-                }
-            }
-        } finally {
-            requests.interrupt();
-            requests.join();
-        }
+        Growth inFlight = Growth.of(sendAs("large", 1_200), state::stats);
+        assertThat(isRejected(sendAs("large", 1))).isFalse();
+
+        capacity.reserve(inFlight);
+        assertThat(rejection(sendAs("large", 1))).hasMessageContaining("tenant large");
+        capacity.release(inFlight);
+
+        assertThat(capacity.refusesSends("q", "large")).isTrue();
     }
 
     @Test
     void aRefusedBatchOfATenantIsReportedForAMinute() {
-        capacity = new HeapCapacity(new HeapBudget(600_000, () -> 0, () -> {}), () -> time * 1_000_000);
+        capacity =
+                new HeapCapacity(new HeapBudget(600_000, () -> 0, () -> {}), new QueueUsages(), () -> time * 1_000_000);
         fillWithTenant("large", 1_000);
         assertThat(capacity.refusesSends("q", "large")).isTrue();
 
@@ -627,16 +621,172 @@ class HeapCapacityTest {
     void outcomesAreChargedToTheHeapUntilTheNodeCloses() {
         var budget = new HeapBudget(600_000);
         long free = budget.free();
-        capacity = new HeapCapacity(budget, () -> 0);
+        capacity = new HeapCapacity(budget, new QueueUsages(), () -> 0);
         apply(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 1_000L)));
         apply(new Command.Send("q", PLAIN));
         apply(new Command.Take("q", 1));
         capacity.refresh(state);
-        assertThat(free - budget.free() - state.heapUsage(0).total() * 3 / 2)
+        assertThat(free - budget.free() - capacity.used())
                 .isPositive()
                 .isEqualTo(state.outcomeBudget().heapBytes());
 
         capacity.close();
         assertThat(budget.free()).isEqualTo(free);
+    }
+
+    @Test
+    void publishIsJudgedByAllSubscribersThatItGrows() {
+        for (int i = 0; i < 500; i++) {
+            apply(keyed("payments", i));
+        }
+        apply(subscribe("t", 10));
+
+        fillWithDelayed("t");
+
+        assertUnharmed("payments");
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(delayed())))
+                        .errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "t"));
+        assertThat(capacity.refusesSends("t")).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, 200})
+    void anyNumberOfLargeTenantsLeavesRoomForANewOne(int tenants) {
+        for (int batchSize : List.of(10, 1)) {
+            for (long before = -1; before < serial; ) {
+                before = serial;
+                for (int i = 0; i < tenants; i++) {
+                    if (!isRejected(sendAs("large" + i, batchSize))) {
+                        apply(sendAs("large" + i, batchSize));
+                    }
+                }
+            }
+        }
+
+        assertThat(rejection(sendAs("new", 10))).isNull();
+        assertThat(rejection(sendAs("large19", 1)).errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "q", "large19"));
+    }
+
+    @Test
+    void keysCountForTheirTenantAfterItsMessagesAreGone() {
+        int sent = 0;
+        for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
+            apply(keyedAs("large", sent));
+            apply(new Command.Purge("t"));
+        }
+        state = QueueState.restore(state.snapshot());
+
+        assertThat(rejection(new SendingCommand.SendEach("t", Collections.nCopies(1_000, ofTenant("large"))))
+                        .errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "t", "large"));
+        assertThat(rejection(new SendingCommand.SendEach("t", Collections.nCopies(100, ofTenant("small")))))
+                .isNull();
+        assertThat(rejection(keyedAs("small", sent))).isNull();
+    }
+
+    /** Such a state is left by a restart with less heap. */
+    @Test
+    void queueDrainsFromTheReserveAlthoughItsKeysExceedEveryLimit() {
+        apply(new SendingCommand.SendEach(
+                "q",
+                IntStream.range(0, 8_000)
+                        .mapToObj(i ->
+                                new SendingCommand.OutgoingMessage(keyed("q", i).body(0), -1, -1))
+                        .toList()));
+        assertThat(isRejected(keyed("other", 0))).isTrue();
+
+        while (state.stats("q").depth() > 0) {
+            capacity.refresh(state);
+            Command restricted = capacity.restrict(lease(), state::stats);
+            assertThat(rejection(restricted)).isNull();
+            var leased = (Result.Leased) apply(restricted);
+            assertThat(leased.count()).isBetween(1, 200);
+            assertThat(isRejected(lease()))
+                    .as("the reserve is used up")
+                    .isEqualTo(state.stats("q").depth() > 0);
+            apply(new DeliveryCommand.Ack("q", leased.queueUid(), deliveries(leased)));
+        }
+    }
+
+    /** A waiting consumer's lease follows a send in the same entry, so it is judged while the queue is empty. */
+    @Test
+    void leaseFromAFullQueueThatLooksEmptyTracksNothingNew() {
+        failUntilRejected("q", NackType.REJECT);
+        apply(new Command.Take("q", 100));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        capacity.refresh(state);
+        Command restricted = capacity.restrict(lease(), state::stats);
+
+        apply(new Command.SendAll("q", Collections.nCopies(100, PLAIN)));
+
+        assertThat(((Result.Leased) apply(restricted)).count()).isZero();
+    }
+
+    @Test
+    void newQueuesAreRefusedBeforeTheyFillTheHeap() {
+        int queues = 0;
+        for (; queues < 1_000 && !isRejected(new Command.Send("q" + queues, PLAIN)); queues++) {
+            apply(new Command.Send("q" + queues, PLAIN));
+        }
+
+        assertThat(queues).isBetween(40, 100);
+        assertThat(rejection(new Command.Configure("new", 0, 0))).hasMessageContaining(queues + " queues");
+        assertUnharmed("q0");
+    }
+
+    @Test
+    void burstInFlightCountsForItsQueueAndLeavesRoomForOthers() {
+        List.of("r", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
+        fillWithDelayed("q");
+        Command send = new SendingCommand.SendEach("r", List.of(delayed()));
+
+        for (Growth growth = Growth.of(send, state::stats);
+                capacity.rejection(send, growth) == null;
+                growth = Growth.of(send, state::stats)) {
+            capacity.reserve(growth);
+        }
+
+        assertThat(rejection(new SendingCommand.SendEach("healthy", Collections.nCopies(500, delayed()))))
+                .isNull();
+    }
+
+    @Test
+    void hugeIndexOfTheLogStopsPlainSendsOfOnlyTheLongestQueue() {
+        apply(new Command.SendAll("q", Collections.nCopies(1_000, PLAIN)));
+        capacity.setLogIndexBytes(140_000);
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
+
+        capacity.setLogIndexBytes(145_000);
+
+        assertThat(rejection(new Command.Send("q", PLAIN))).hasMessageContaining("queue q has used up");
+        assertThat(capacity.used()).isGreaterThan(145_000);
+        assertUnharmed("healthy");
+    }
+
+    @Test
+    void namesOfConsumersAreNotRecordedInAFullQueue() {
+        var named = new DeliveryCommand.Lease("q", 1, 0, 0, 7, "worker");
+        assertThat(capacity.restrict(named, state::stats)).isEqualTo(named);
+
+        failUntilRejected("q", NackType.RETRY);
+
+        assertThat(((DeliveryCommand.Lease) capacity.restrict(named, state::stats)).consumer())
+                .isNull();
+    }
+
+    @Test
+    void warningNamesTheTopicBeforeAnythingIsRefused() {
+        apply(subscribe("t", 3));
+        Command send = new SendingCommand.SendEach("t", Collections.nCopies(100, delayed()));
+        while (!isRejected(send) && capacity.shortage() == null) {
+            apply(send);
+        }
+
+        assertThat(capacity.shortage().refusing()).isFalse();
+        assertThat(capacity.shortage().queues()).containsExactly("t");
+        fillWithDelayed("t");
+        assertThat(capacity.shortage().refusing()).isTrue();
     }
 }

@@ -1,0 +1,104 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.log.DiskStats;
+import io.raftqueue.internal.membership.MemberHeaps;
+import io.raftqueue.internal.membership.Membership;
+import io.raftqueue.internal.replica.call.DiskCapacity;
+import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.call.QueueUsages;
+import io.raftqueue.internal.replica.status.ReplicaView;
+import io.raftqueue.internal.text.Shortage;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the accounts of the heap and the disk up to date with the state, the log and the reports of the other members. Owned
+ * by the Raft thread.
+ */
+final class Capacity {
+    private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long DESCRIBE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    final QueueUsages usages = new QueueUsages();
+    final HeapCapacity heap;
+    final DiskCapacity disk;
+
+    private final Environment env;
+    private final Consensus consensus;
+    private final Membership membership;
+    private final CurrentState state;
+    private final DiskWatch watch;
+
+    private long sampledChecks = -1;
+    private long refreshAt;
+    private long describeAt;
+    private List<Shortage> shortages = List.of();
+
+    Capacity(Environment env, Consensus consensus, Membership membership, CurrentState state, DiskWatch watch) {
+        this.env = env;
+        this.consensus = consensus;
+        this.membership = membership;
+        this.state = state;
+        this.watch = watch;
+        this.heap = new HeapCapacity(env.heap(), usages, env.nanoTime());
+        this.disk = new DiskCapacity(usages, env.nanoTime());
+        this.refreshAt = env.nanoTime().getAsLong();
+        this.describeAt = refreshAt;
+    }
+
+    /** Called when entries of this size were applied, or with 0 when a snapshot was loaded. */
+    void onApplied(long bytes) {
+        heap.measure(state.get());
+        disk.onApplied(state.hasReplayedLog() ? bytes : 0); // the free space reflects old entries already
+    }
+
+    /** Returns this member's free bytes above its watermark. */
+    private long diskSpace() {
+        DiskStats stats = watch.stats();
+        return stats.watermarkBytes() == 0
+                ? DiskCapacity.UNLIMITED
+                : Math.min(DiskCapacity.UNLIMITED, Math.max(0, stats.usableBytes() - stats.watermarkBytes()));
+    }
+
+    void tick(long now) {
+        Configuration members = consensus.configuration();
+        if (members == null) {
+            return;
+        }
+        if (sampledChecks != watch.checks()) {
+            sampledChecks = watch.checks();
+            disk.onSpace(env.self().incarnation(), diskSpace());
+            disk.setLogBytes(env.log().diskBytes());
+        }
+        if (now - refreshAt >= 0) {
+            refreshAt = now + REFRESH_NANOS;
+            MemberHeaps.Voter smallest = membership.heaps().smallestVoter(members);
+            heap.setSmallestVoter(smallest.id(), smallest.heap());
+            heap.setLogIndexBytes(env.log().indexBytes());
+            heap.refresh(state.get());
+            disk.refresh(members.voters().stream().map(Member::incarnation).toList());
+        }
+        if (now - describeAt >= 0) {
+            describeAt = now + DESCRIBE_NANOS;
+            shortages = Stream.of(heap.shortage(), disk.shortage(), usages.shortageOfQueues())
+                    .filter(Objects::nonNull)
+                    .toList();
+        }
+    }
+
+    ReplicaView.Usage view() {
+        return new ReplicaView.Usage(
+                heap.used(),
+                heap.limit(),
+                disk.used(),
+                disk.limit() < DiskCapacity.UNLIMITED ? disk.limit() : -1,
+                state.get().heapUsage().queues(),
+                state.get().maxQueues(),
+                shortages);
+    }
+}

@@ -1,0 +1,217 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.queue.TenantUsage;
+import io.raftqueue.internal.text.ByteText;
+import io.raftqueue.internal.text.Shortage;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shares the disk space above the watermark, so that the largest queue or tenant is refused before the watermark stops all of
+ * them. A queue may grow while it holds at most 16 times what remains, and likewise a tenant within its queue.
+ *
+ * <p>What remains is the space that a majority of the voters has. A leader with less hands over at its own watermark.
+ *
+ * <p>Owned by the Raft thread, except where a method says otherwise.
+ */
+public final class DiskCapacity {
+    /** The space of a member that has no watermark, or has not reported. It is small enough for sums. */
+    public static final long UNLIMITED = PeerMessage.MemberReport.MAX_BYTES;
+
+    private static final ShareRule RULE = new ShareRule(16);
+
+    /** The space of a member, and the two totals at the time when it became known. */
+    private record Sample(long space, long appliedBytes, long heldBytes) {}
+
+    private final QueueUsages usages;
+    private final Shares shares;
+    private final Map<UUID, Sample> samples = new HashMap<>();
+    private List<UUID> voters = List.of();
+    private long appliedBytes;
+
+    private volatile long remaining = UNLIMITED;
+    private volatile long logBytes = UNLIMITED;
+
+    public DiskCapacity(QueueUsages usages, LongSupplier nanoTime) {
+        this.usages = usages;
+        this.shares = new Shares(new Disk(), RULE, usages, nanoTime);
+    }
+
+    private final class Disk implements Shares.Resource {
+        @Override
+        public long heldBy(QueueUsage queue) {
+            return queue.disk();
+        }
+
+        @Override
+        public long heldBy(TenantUsage tenant) {
+            return tenant.disk();
+        }
+
+        /** The subscribers of a topic share their messages in the log. */
+        @Override
+        public long together(long one, long other) {
+            return Math.max(one, other);
+        }
+
+        @Override
+        public long heldByAll() {
+            return usages.diskBytes();
+        }
+
+        /** An ack that sends frees the space of its own message, so its targets count as half their size. */
+        @Override
+        public long room(long held, long pending, boolean drains) {
+            return RULE.roomWithMargin(drains ? held / 2 : held, remaining - pending, limit());
+        }
+    }
+
+    /** Called regularly, with the current voters. */
+    public void refresh(List<UUID> incarnations) {
+        shares.forgetOldRefusals();
+        voters = incarnations;
+        samples.keySet().retainAll(incarnations);
+        estimate();
+    }
+
+    /** Sets the size of this node's log. */
+    public void setLogBytes(long bytes) {
+        logBytes = bytes;
+    }
+
+    /** Records a member's free bytes above its watermark. */
+    public void onSpace(UUID member, long bytes) {
+        samples.put(member, new Sample(bytes, appliedBytes, usages.diskBytes()));
+        estimate();
+    }
+
+    /** Called when new entries of this size have been applied and measured. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // there is one writer
+    public void onApplied(long bytes) {
+        logBytes += bytes;
+        appliedBytes += bytes;
+        estimate();
+    }
+
+    /**
+     * Estimates the space that a member has now.
+     *
+     * <p>A sample may be a second old, in which a fast disk takes more than is left for the small queues. So what was stored since
+     * is subtracted: the entries overstate it by what was consumed, and the queues by what subscribers share.
+     */
+    public long spaceOf(UUID member) {
+        Sample sample = samples.get(member);
+        if (sample == null || sample.space() >= UNLIMITED) {
+            return UNLIMITED;
+        }
+        long stored =
+                Math.min(appliedBytes - sample.appliedBytes(), Math.max(0, usages.diskBytes() - sample.heldBytes()));
+        return Math.max(0, sample.space() - stored);
+    }
+
+    private void estimate() {
+        long[] spaces = new long[voters.size()];
+        Arrays.setAll(spaces, i -> spaceOf(voters.get(i)));
+        Arrays.sort(spaces);
+        remaining = spaces.length == 0 ? UNLIMITED : spaces[(spaces.length - 1) / 2];
+    }
+
+    /** Returns the bytes of all queues, but no more than the log has, because subscribers share messages. Thread-safe. */
+    public long used() {
+        return Math.min(usages.diskBytes(), logBytes);
+    }
+
+    /** Returns what {@link #used} would be at the watermark; at least {@link #UNLIMITED} if that is unknown. Thread-safe. */
+    public long limit() {
+        return used() + remaining;
+    }
+
+    /** Whether this queue has used up its share, while others can still send. Thread-safe. */
+    public boolean refusesSends(String queue) {
+        return remaining > 0 && shares.refuses(queue);
+    }
+
+    /** Whether this tenant has used up its share, while others of its queue can still send. */
+    public boolean refusesSends(String queue, String tenant) {
+        return !shares.refuses(queue) && shares.refuses(queue, tenant);
+    }
+
+    /** Whether the results of this queue alone have used up a share. Thread-safe. */
+    public boolean refusesResults(String queue) {
+        return RULE.roomWithMargin(usages.of(queue).resultDisk(), remaining, limit()) == 0;
+    }
+
+    /** Returns the exception that rejects this command, or null if there is capacity. */
+    public @Nullable StorageFullException rejection(Command command, Growth growth) {
+        Shares.Holding excess =
+                shares.excess(command.queue(), growth.disk, command.unwrap() instanceof SendingCommand.AckAndSend);
+        if (excess == null) {
+            return null;
+        }
+        String figures =
+                shares.describeLarger(excess) + ", and " + ByteText.of(remaining) + " are left above the watermark. ";
+        if (shares.isVictim(excess, growth.disk)) {
+            return new StorageFullException("not stored: the disks have no room for this request: " + excess.describe()
+                    + figures + "Takes still work; free some space and retry");
+        }
+        String queue = excess.user().queue();
+        String tenant = excess.user().tenant();
+        return new StorageFullException(
+                tenant == null
+                        ? ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, queue)
+                        : ErrorCause.of(ErrorCode.TENANT_DISK_FULL, queue, tenant.isEmpty() ? null : tenant),
+                "not stored: " + excess.name() + " has used up its share of the disk: it takes "
+                        + ByteText.of(excess.bytes())
+                        + " with its dead letters" + figures + "Smaller " + (tenant == null ? "queues" : "tenants")
+                        + " can still send. Consume or purge its messages, delete its dead letters, or free some space");
+    }
+
+    /** Counts what an admitted command will add, until {@link #release}. */
+    public void reserve(Growth growth) {
+        shares.reserve(growth.disk);
+    }
+
+    public void release(Growth growth) {
+        shares.release(growth.disk);
+    }
+
+    /** Returns a clause that names the largest user, or nothing if the queues are not what fills the disk. */
+    public String describeLargest() {
+        return holdsLittle()
+                ? ""
+                : shares.largest().stream()
+                        .findFirst()
+                        .map(first -> "; " + first.describe() + ", the most")
+                        .orElse("");
+    }
+
+    /** Returns a description for operators, or null while enough space is left. */
+    public @Nullable Shortage shortage() {
+        return holdsLittle()
+                ? null
+                : shares.shortage(
+                        "disk",
+                        used(),
+                        limit(),
+                        "",
+                        "Consume or purge their messages, delete dead letters, shorten keepOutcomes, or free some space.");
+    }
+
+    /** Whether the queues are small even beside the log, so that other files must have filled the disk. */
+    private boolean holdsLittle() {
+        return used() < logBytes / 8;
+    }
+}

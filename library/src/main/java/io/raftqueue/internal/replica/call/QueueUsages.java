@@ -1,0 +1,104 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.text.Shortage;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What each queue takes of the heap and the disk. It follows the state's changes, so that idle queues cost nothing. The Raft
+ * thread measures, and any thread may call {@link #of}.
+ */
+public final class QueueUsages {
+    private final Map<String, QueueUsage> byQueue = new ConcurrentHashMap<>();
+    private QueueState state = new QueueState();
+    private volatile long diskBytes;
+
+    private int describedCount;
+    private String commonestNames = "";
+
+    /** Reads the queues that have changed. A snapshot may have replaced the state. */
+    void measure(QueueState now) {
+        if (now != state) {
+            state = now;
+            byQueue.keySet().forEach(this::measure);
+        }
+        now.pollChangedUsage().forEach(this::measure);
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // there is one writer
+    private void measure(String queue) {
+        QueueUsage now = state.usage(queue);
+        QueueUsage before = now == null ? byQueue.remove(queue) : byQueue.put(queue, now);
+        diskBytes += (now == null ? 0 : now.disk()) - (before == null ? 0 : before.disk());
+    }
+
+    public QueueUsage of(String queue) {
+        return byQueue.getOrDefault(queue, QueueUsage.NONE);
+    }
+
+    Map<String, QueueUsage> all() {
+        return byQueue;
+    }
+
+    /** Returns the sum of {@link QueueUsage#disk}. */
+    long diskBytes() {
+        return diskBytes;
+    }
+
+    /** Returns the state that was measured last. */
+    QueueState state() {
+        return state;
+    }
+
+    /** Describes the number of queues for operators, or returns null while it is far from the limit. */
+    public @Nullable Shortage shortageOfQueues() {
+        int count = byQueue.size();
+        if (!Shortage.isNear(count, state.maxQueues())) {
+            return null;
+        }
+        if (count != describedCount) {
+            describedCount = count;
+            commonestNames = describeCommonestNames();
+        }
+        boolean full = count >= state.maxQueues();
+        return new Shortage(
+                "queues-short",
+                full,
+                String.format(
+                        Locale.ROOT,
+                        "There are %,d of at most %,d queues%s%s",
+                        count,
+                        state.maxQueues(),
+                        commonestNames,
+                        full ? "; new ones are refused" : ""),
+                "Delete unused queues. Tenants or groups can keep messages apart within one queue.",
+                List.of());
+    }
+
+    /** An application that creates many queues usually gives them one prefix. */
+    private String describeCommonestNames() {
+        Map<String, Integer> counts = new HashMap<>();
+        for (String queue : byQueue.keySet()) {
+            int end = 0;
+            while (end < queue.length() && Character.isLetter(queue.charAt(end))) {
+                end++;
+            }
+            counts.merge(queue.substring(0, end), 1, Integer::sum);
+        }
+        Map.Entry<String, Integer> commonest = Collections.max(counts.entrySet(), Map.Entry.comparingByValue());
+        return commonest.getKey().isEmpty() || commonest.getValue() < byQueue.size() / 4
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        ", and the names of %,d begin with \"%s\"",
+                        commonest.getValue(),
+                        commonest.getKey());
+    }
+}

@@ -1,0 +1,330 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.queue.TenantUsage;
+import io.raftqueue.internal.text.ByteText;
+import io.raftqueue.internal.text.Shortage;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Divides one resource among the queues, and the room of each queue among its tenants. A command is judged by all queues that
+ * it grows, and then by the largest of its tenants. Owned by the Raft thread, except where a method says otherwise.
+ */
+final class Shares {
+    /** Less room than this fits no message of a tenant, so the queue is full for all of them. */
+    private static final long MIN_BYTES = Growth.MESSAGE_BYTES + Growth.TENANT_BYTES;
+
+    private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final int MAX_REMEMBERED = 256;
+
+    /** Ranking reads all queues, so a flood of refused sends must not repeat it. */
+    private static final long RANKING_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How a resource is measured. Thread-safe. */
+    interface Resource {
+        long heldBy(QueueUsage queue);
+
+        long heldBy(TenantUsage tenant);
+
+        /** Returns what two queues hold together, if one command grows both. */
+        long together(long one, long other);
+
+        /** Returns at least what all queues hold. */
+        long heldByAll();
+
+        /**
+         * Returns how much queues that hold so much may still add.
+         *
+         * @param pending what admitted commands are about to add
+         * @param drains whether the command helps to empty a queue, which may have a higher limit
+         */
+        long room(long held, long pending, boolean drains);
+    }
+
+    /** @param tenant null for the whole queue, and empty for its messages without a tenant */
+    record User(String queue, @Nullable String tenant) {}
+
+    /**
+     * A user and its bytes.
+     *
+     * @param others the number of further queues whose bytes are included
+     */
+    record Holding(User user, int others, long bytes) {
+        String name() {
+            String queue = "queue " + user.queue()
+                    + (others == 0 ? "" : " with " + others + (others == 1 ? " target queue" : " target queues"));
+            String tenant = user.tenant();
+            return tenant == null
+                    ? queue
+                    : (tenant.isEmpty() ? "the part without a tenant" : "tenant " + tenant) + " of " + queue;
+        }
+
+        String describe() {
+            return name() + " takes " + ByteText.of(bytes);
+        }
+    }
+
+    /** Sends of this size may keep failing although the smallest would fit. */
+    private record Refusal(Set<String> queues, long bytes, long nanos) {}
+
+    private final Resource resource;
+    private final ShareRule tenantRule;
+    private final QueueUsages usages;
+    private final LongSupplier nanoTime;
+    private final Map<User, Refusal> refusals = new ConcurrentHashMap<>();
+    private final Map<User, Long> pendingByUser = new HashMap<>();
+    private long pending;
+
+    private List<Holding> ranking = List.of();
+    private long rankedAt;
+
+    Shares(Resource resource, ShareRule tenantRule, QueueUsages usages, LongSupplier nanoTime) {
+        this.resource = resource;
+        this.tenantRule = tenantRule;
+        this.usages = usages;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Returns whose share the demand exceeds, or null if it fits.
+     *
+     * @param addressed the queue of the command, which is named if only several queues together are too large
+     */
+    @Nullable
+    Holding excess(String addressed, Demand demand, boolean drains) {
+        if (demand.bytes == 0 || isPlentiful(demand.bytes)) {
+            return null;
+        }
+        String largest = Collections.max(demand.queues, Comparator.comparingLong(this::heldBy));
+        var queue = new User(addressed, null);
+        long held = heldBy(demand.queues) + pending(queue);
+        long room = resource.room(held, pending, drains);
+        Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
+        boolean tenantFull =
+                tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
+        if (!tenantFull && demand.bytes <= room) {
+            demand.users = tenant == null ? List.of(queue) : List.of(queue, tenant.user());
+            return null;
+        }
+        // A queue that holds most of the bytes is named even if the command has reached it through a topic.
+        boolean alone = heldBy(largest) >= heldBy(demand.queues) / 4 * 3;
+        String named = alone ? largest : addressed;
+        int others = alone ? 0 : demand.queues.size() - (demand.queues.contains(addressed) ? 1 : 0);
+        Holding excess = tenant != null && tenantFull
+                ? new Holding(new User(named, tenant.user().tenant()), others, tenant.bytes())
+                : new Holding(new User(named, null), others, alone ? heldBy(largest) : held);
+        if (refusals.size() < MAX_REMEMBERED || refusals.containsKey(excess.user())) {
+            refusals.put(excess.user(), new Refusal(demand.queues, demand.bytes + pending, nanoTime.getAsLong()));
+        }
+        return excess;
+    }
+
+    /** Whether the bytes would fit even if one tenant held everything. Then a command needs no lookup. */
+    private boolean isPlentiful(long bytes) {
+        long all = resource.heldByAll() + pending;
+        return bytes <= tenantRoom(all, all, resource.room(all, pending, false));
+    }
+
+    private long tenantRoom(long ofTenant, long ofQueues, long room) {
+        return tenantRule.roomWithMargin(ofTenant, room, ofQueues + room);
+    }
+
+    /** Returns null if neither these queues nor the command have tenants. */
+    private @Nullable Holding largestTenant(String addressed, Collection<String> queues, Collection<String> tenants) {
+        Holding largest = null;
+        for (String tenant : tenants) {
+            boolean amongTenants = !tenant.isEmpty();
+            long held = 0;
+            for (String queue : queues) {
+                TenantUsage usage = usages.state().usage(queue, tenant);
+                if (usage != null) {
+                    amongTenants = true;
+                    held = resource.together(held, resource.heldBy(usage));
+                }
+            }
+            var user = new User(addressed, tenant);
+            held += pending(user);
+            if (amongTenants && (largest == null || held > largest.bytes())) {
+                largest = new Holding(user, queues.size() - 1, held);
+            }
+        }
+        return largest;
+    }
+
+    private long heldBy(String queue) {
+        return resource.heldBy(usages.of(queue));
+    }
+
+    private long heldBy(Collection<String> queues) {
+        return queues.stream().mapToLong(this::heldBy).reduce(0, resource::together);
+    }
+
+    /** Counts the demand of an admitted command until {@link #release}. */
+    void reserve(Demand demand) {
+        count(demand, demand.bytes);
+    }
+
+    void release(Demand demand) {
+        count(demand, -demand.bytes);
+    }
+
+    private void count(Demand demand, long bytes) {
+        pending += bytes;
+        for (User user : demand.users) {
+            pendingByUser.merge(user, bytes, (before, more) -> before + more == 0 ? null : before + more);
+        }
+    }
+
+    void forgetOldRefusals() {
+        long now = nanoTime.getAsLong();
+        refusals.values().removeIf(refusal -> now - refusal.nanos() > REFUSAL_MEMORY_NANOS);
+    }
+
+    long pending() {
+        return pending;
+    }
+
+    long pending(User user) {
+        return pendingByUser.getOrDefault(user, 0L);
+    }
+
+    /** Whether a refused user is not to blame, because another holds more and even an empty queue would be refused. */
+    boolean isVictim(Holding refused, Demand demand) {
+        return resource.room(0, pending, false) < demand.bytes
+                && (refused.bytes() == 0 || !describeLarger(refused).isEmpty());
+    }
+
+    /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */
+    boolean refuses(String queue) {
+        Refusal last = refusals.get(new User(queue, null));
+        return last == null
+                ? resource.room(heldBy(queue), 0, false) < Growth.MESSAGE_BYTES
+                : resource.room(heldBy(last.queues()), 0, false) < last.bytes();
+    }
+
+    /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
+    boolean refuses(String queue, String tenant) {
+        Refusal last = refusals.get(new User(queue, tenant));
+        Set<String> queues = last == null ? Set.of(queue) : last.queues();
+        Holding holding = largestTenant(queue, queues, List.of(tenant));
+        long held = heldBy(queues);
+        return tenantRoom(holding == null ? 0 : holding.bytes(), held, resource.room(held, 0, false))
+                < (last == null ? MIN_BYTES : last.bytes());
+    }
+
+    private boolean refuses(User user) {
+        String tenant = user.tenant();
+        return tenant == null ? refuses(user.queue()) : refuses(user.queue(), tenant);
+    }
+
+    /** Returns a clause that names the largest user if that is another queue with more; otherwise nothing. */
+    String describeLarger(Holding refused) {
+        return largest().stream()
+                .limit(1)
+                .filter(first -> first.bytes() > refused.bytes()
+                        && !first.user().queue().equals(refused.user().queue()))
+                .map(first -> ", " + first.describe())
+                .findFirst()
+                .orElse("");
+    }
+
+    /**
+     * Returns the largest users, the largest first. A topic stands for its subscribers unless one of them holds most of
+     * their bytes, and a tenant stands for its queue if it holds most of that.
+     */
+    List<Holding> largest() {
+        long now = nanoTime.getAsLong();
+        if (ranking.isEmpty() || now - rankedAt >= RANKING_NANOS) {
+            ranking = rank();
+            rankedAt = now;
+        }
+        return ranking;
+    }
+
+    /** @param queues a queue, or a topic followed by its subscribers */
+    private record Ranked(List<String> queues, long bytes) {}
+
+    private List<Holding> rank() {
+        var largest = new PriorityQueue<>(Comparator.comparingLong(Ranked::bytes));
+        Consumer<Ranked> offer = candidate -> {
+            if (candidate.bytes() > 0 && largest.add(candidate) && largest.size() > Shortage.MAX_NAMED) {
+                largest.remove();
+            }
+        };
+        Set<String> inTopics = new HashSet<>();
+        usages.state().subscribersByTopic().forEach((topic, subscribers) -> {
+            List<String> queues =
+                    Stream.concat(Stream.of(topic), subscribers.stream()).toList();
+            long bytes = heldBy(queues);
+            if (queues.stream().allMatch(queue -> heldBy(queue) < bytes / 4 * 3)) {
+                inTopics.addAll(queues);
+                offer.accept(new Ranked(queues, bytes));
+            }
+        });
+        usages.all().forEach((queue, usage) -> {
+            if (!inTopics.contains(queue)) {
+                offer.accept(new Ranked(List.of(queue), resource.heldBy(usage)));
+            }
+        });
+        return largest.stream()
+                .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
+                .map(this::holderOf)
+                .toList();
+    }
+
+    private Holding holderOf(Ranked ranked) {
+        List<String> queues = ranked.queues();
+        String largest = Collections.max(queues, Comparator.comparingLong(this::heldBy));
+        Holding tenant = largestTenant(queues.get(0), queues, usages.state().leadingTenants(largest));
+        return tenant != null && tenant.bytes() > ranked.bytes() / 2
+                ? tenant
+                : new Holding(new User(queues.get(0), null), queues.size() - 1, ranked.bytes());
+    }
+
+    /**
+     * Describes the resource for operators, or returns null while enough of it is left.
+     *
+     * @param name of the resource, such as {@code heap}
+     * @param note follows the figures
+     */
+    @Nullable
+    Shortage shortage(String name, long used, long limit, String note, String remedy) {
+
+        if (!Shortage.isNear(used, limit)
+                && (used < limit / 2 || refusals.keySet().stream().noneMatch(this::refuses))) {
+            return null;
+        }
+        // A queue with a hundredth of the bytes explains nothing.
+        List<Holding> named =
+                largest().stream().filter(each -> each.bytes() > used / 100).toList();
+        boolean refusing = Stream.concat(largest().stream().map(Holding::user), refusals.keySet().stream())
+                .anyMatch(this::refuses);
+        String users = named.isEmpty()
+                ? "none of the " + usages.all().size() + " queues stands out"
+                : named.stream().map(Holding::describe).collect(Collectors.joining(", "));
+        return new Shortage(
+                name + "-short",
+                refusing,
+                "The " + name + (refusing ? " is short: " : " is filling up: ") + users + ". In all, "
+                        + ByteText.of(used) + " of " + ByteText.of(limit) + " are used" + note
+                        + (refusing ? "; sends of the largest are refused" : ""),
+                remedy,
+                named.stream().map(each -> each.user().queue()).toList());
+    }
+}

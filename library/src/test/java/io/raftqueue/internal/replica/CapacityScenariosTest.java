@@ -1,0 +1,263 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.SendingCommand.SendEach;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.replica.call.ClientSession;
+import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.text.Shortage;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Admission in a simulated cluster whose members have small or unequal heaps and disks. */
+@Tag("deterministic")
+class CapacityScenariosTest {
+    private static final int SMALL_HEAP = 200_000;
+    private static final int SPACE = 2_000_000;
+    private static final int WATERMARK = 4_000_000;
+
+    private final SuppressedLogging silence = new SuppressedLogging();
+    private final NodeScenario scenario = new NodeScenario(3);
+    private long number;
+
+    @AfterEach
+    void restoreLogging() {
+        silence.close();
+    }
+
+    @Test
+    void smallestVoterLimitsWhatEveryMemberAcceptsEvenWhileItIsDown() {
+        SimulatedMember small = scenario.followers().get(0);
+        restart(small, SMALL_HEAP);
+        scenario.nodes.crash(small, false);
+        scenario.advance(5);
+
+        assertThat(fill(() -> keyed(50))).hasMessageContainingAll("queue q has used up", "the heap of " + small.name);
+        assertThat(scenario.leader().core.capacity.heap.used()).isBetween(SMALL_HEAP * 4L / 10, SMALL_HEAP * 52L / 100);
+
+        restart(small, 10 * SMALL_HEAP);
+        assertThat(refusal(keyed(500))).isNull();
+    }
+
+    @Test
+    void joinerThatIsTooSmallForTheStateIsRefusedByName() {
+        scenario.advance(2);
+        assertThat(refusal(keyed(3_000))).isNull();
+        SimulatedMember joiner = scenario.nodes.join(new Begin.AwaitJoin());
+        restart(joiner, SMALL_HEAP);
+
+        assertThatThrownBy(() -> join(joiner)).hasMessageContaining(joiner.name + " has too little heap");
+        assertThat(scenario.leader().core.consensus.member(joiner.incarnation()))
+                .isNull();
+
+        restart(joiner, 2 * SMALL_HEAP);
+        assertThat(join(joiner)).isEqualTo(JoinOutcome.VOTER);
+    }
+
+    @Test
+    void laggingMemberRecognizesAKeyThatItHasNotAppliedYet() {
+        SimulatedMember lagging = scenario.followers().get(0);
+        restart(lagging, SMALL_HEAP);
+        Command send = keyed(700);
+        scenario.network = (to, message) -> to != lagging;
+        Result first = scenario.awaitResult(submit(scenario.leader(), send));
+
+        var other = submit(lagging, keyed(700));
+        var retry = submit(lagging, send);
+        scenario.step();
+        scenario.network = (to, message) -> true;
+
+        assertThat(scenario.awaitResult(retry)).isEqualTo(first);
+        assertThat(other).as("it has taken the room").isCompleted();
+    }
+
+    @Test
+    void retriesOfEveryKindGetTheirFirstAnswerInAFullHeapAndOnAFullDisk() {
+        useSmallDisks();
+        restart(scenario.followers().get(0), 5 * SMALL_HEAP);
+        var delayed = new OutgoingMessage(body(8, null, null), 60_000, -1);
+        apply(new Command.Send("source", body(8, null, null)));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 0, 7));
+        List<Command> sends = List.of(
+                keyed(100),
+                new SendEach("q", List.of(delayed), new SendingCommand.SendMode(true, true, "an SDK's invocation")),
+                new SendingCommand.SendMany(
+                        "q", List.of(new SendingCommand.TargetedSend("q", body(8, null, "atomic")))),
+                new SendingCommand.AckAndSend(
+                        "source",
+                        leased.queueUid(),
+                        new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
+                        Collections.nCopies(2, new SendingCommand.TargetedSend("q", delayed))));
+        sends.forEach(this::apply);
+        List<Result> answers = sends.stream().map(this::apply).toList();
+
+        apply(keyed(3_000));
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        assertThat(refusal(keyed(1))).isInstanceOf(OverloadedException.class);
+        assertThat(sends.stream().map(this::apply)).isEqualTo(answers);
+
+        scenario.nodes.members.forEach(member -> member.disk.capacity(WATERMARK));
+        scenario.advance(2);
+        assertThat(refusal(keyed(1))).hasMessageContainingAll("nearly full disks", "queue q takes");
+        assertThat(sends.stream().map(this::apply)).isEqualTo(answers);
+    }
+
+    @Test
+    void deadLettersUseUpTheDiskShareOfOnlyTheirQueue() {
+        useSmallDisks();
+
+        RaftQueueException refusal = fill(() -> {
+            if (apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7)) instanceof Result.Leased leased) {
+                apply(new DeliveryCommand.Nack(
+                        "q",
+                        leased.queueUid(),
+                        List.of(new DeliveryCommand.Delivery(leased.firstId(), leased.entry())),
+                        DeliveryCommand.NackType.REJECT,
+                        0,
+                        null));
+            }
+            return new Command.Send("q", body(50_000, null, null));
+        });
+
+        assertThat(refusal.errorCause()).isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "q"));
+
+        assertThat(scenario.leader().core.state().stats("q").bytes()).isZero();
+        assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isGreaterThan(SPACE * 3 / 4);
+        scenario.advance(2);
+        assertThat(refusal(new Command.Send("other", body(1_000, null, null)))).isNull();
+        assertEveryMemberNames("queue q takes");
+    }
+
+    @Test
+    void tenantWithFewLargeMessagesIsRefusedBeforeOneWithManySmallOnes() {
+        useSmallDisks();
+        apply(new Command.SendAll(
+                "q", Stream.generate(() -> body(8, "small", null)).limit(200).toList()));
+
+        assertThat(fill(() -> new Command.Send("q", body(50_000, "large", null)))
+                        .errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.TENANT_DISK_FULL, "q", "large"));
+
+        scenario.advance(2);
+        assertThat(refusal(new Command.Send("q", body(1_000, "small", null)))).isNull();
+        assertEveryMemberNames("tenant large of queue q takes");
+    }
+
+    @Test
+    void oneSmallDiskOfThreeRefusesNothing() {
+        useSmallDisks();
+        scenario.followers().forEach(member -> member.disk.capacity(100L * SPACE));
+        scenario.advance(2);
+
+        assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98, null, null))))
+                .isNull();
+    }
+
+    private void assertEveryMemberNames(String culprit) {
+        assertThat(scenario.nodes.members)
+                .allSatisfy(member -> assertThat(member.core.capacity.view().shortages())
+                        .singleElement()
+                        .extracting(Shortage::description)
+                        .asString()
+                        .contains(": " + culprit));
+    }
+
+    private void useSmallDisks() {
+        scenario.nodes.logOptions = scenario.nodes.logOptions.withWatermark(WATERMARK, 0.99);
+        for (SimulatedMember member : scenario.nodes.members) {
+            restart(member, member.heapBytes);
+            member.disk.capacity(member.disk.used() + WATERMARK + SPACE);
+        }
+        scenario.advance(2);
+    }
+
+    private void restart(SimulatedMember member, long heap) {
+        if (member.up) {
+            scenario.nodes.crash(member, false);
+        }
+        member.heapBytes = heap;
+        scenario.nodes.start(member);
+        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.advance(2);
+    }
+
+    private JoinOutcome join(SimulatedMember joiner) {
+        var outcome = scenario.requestChange(scenario.leader(), PeerMessage.Admin.Kind.JOIN, joiner, 60);
+        scenario.within(60, outcome::isDone);
+        return outcome.join();
+    }
+
+    /** The simulation's checks identify a message by its first eight bytes. */
+    private MessageBody body(int bytes, String tenant, String key) {
+        byte[] payload = ByteBuffer.allocate(bytes).putLong(++number).array();
+        return new MessageBody(payload, "", tenant == null ? Map.of() : Map.of(ReservedHeaders.TENANT, tenant), 0, key);
+    }
+
+    private Command keyed(int count) {
+        return new SendEach(
+                "q",
+                Stream.generate(() -> new OutgoingMessage(body(8, null, "k" + number), -1, -1))
+                        .limit(count)
+                        .toList());
+    }
+
+    private RaftQueueException fill(Supplier<Command> sends) {
+        return Stream.generate(sends)
+                .limit(100)
+                .map(this::refusal)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private RaftQueueException refusal(Command command) {
+        var result = submit(scenario.leader(), command);
+        scenario.within(10, result::isDone);
+        return (RaftQueueException) result.handle((done, failure) -> failure).join();
+    }
+
+    private Result apply(Command command) {
+        return scenario.awaitResult(submit(scenario.leader(), command));
+    }
+
+    /** The call is not charged to the heap's budget, of which a few thousand messages in flight would take all. */
+    private static CompletableFuture<Result> submit(SimulatedMember member, Command command) {
+        ReplicaCore core = member.core;
+        var call = new ClientSession.Submission(
+                command,
+                Growth.of(command, core.stateWatcher::of),
+                new CompletableFuture<>(),
+                late -> {},
+                member.now() + TimeUnit.SECONDS.toNanos(10),
+                member.now());
+        core.admission.submit(
+                call, new CoreStatusSource(core).view(member.now()).disks());
+        member.dirty = true;
+        return call.caller;
+    }
+}
