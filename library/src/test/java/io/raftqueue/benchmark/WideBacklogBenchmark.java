@@ -136,6 +136,7 @@ final class WideBacklogBenchmark {
                     child.fill();
                     Runtime.getRuntime().halt(0);
                 }
+                assertThat(child.queue(0).size()).isEqualTo(child.shape.depth); // waits for the replay
                 assertThat(node.queues().stream().mapToLong(QueueStats::depth).sum())
                         .isEqualTo(child.messages());
                 child.report("restart");
@@ -223,8 +224,9 @@ final class WideBacklogBenchmark {
                         }
                     }
                 }
+                assertThat(queue.size()).isZero();
             }
-            assertThat(node.queues()).allMatch(queue -> queue.depth() == 0);
+
             report("drain");
         }
 
