@@ -1,0 +1,126 @@
+package io.raftqueue.server.capacity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Fixed shapes of the capacity test. {@link CapacitySeedsIT} runs random ones. */
+@EnabledOnOs(OS.LINUX)
+class CapacityIT {
+    @TempDir
+    private Path directory;
+
+    private CapacityRun.Result assertKeepsInvariants(String shape) throws Exception {
+        CapacityRun.Result result = CapacityRun.of(Shape.parse(shape), directory);
+        assertThat(result.violations()).as("-Dcapacity.shape='%s'", shape).isEmpty();
+        return result;
+    }
+
+    private void assertKeepsInvariantsAtLimit(String shape) throws Exception {
+        assertThat(assertKeepsInvariants(shape).reachedLimit())
+                .as("the workload was refused")
+                .isTrue();
+    }
+
+    @Test
+    @Tag("gate")
+    void anUncountedStructureIsFound() throws Exception {
+        assertThat(CapacityRun.of(Shape.parse("PLANTED_BYTES=50 MAX_COPIES=60000"), directory)
+                        .violations())
+                .anyMatch(violation -> violation.startsWith("HEAP, more messages"));
+    }
+
+    @Test
+    @Tag("gate")
+    void manyTenantsFillTheHeapBesideEveryKindOfConnection() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "BALLAST=66 TENANTS=30 KEYED=1 BATCH=100 WIDE_WORKERS=400 CROWD_FIRST=1 IDLE=500 POLLING=1000"
+                        + " SQS_POLLING=100 CLIENT_POLLING=100 STALLED_HEAD=300 STALLED_UPLOAD=300 NOT_READING=20");
+    }
+
+    @Test
+    @Tag("gate")
+    void aTopicFillsTheHeapBesideAQueueWithKeys() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "BALLAST=65 SUBSCRIBERS=40 DELAYED=1 NAMED=1 BATCH=100 HEALTHY_KEYS=6000 WIDE_SUBSCRIBERS=100");
+    }
+
+    @Test
+    @Tag("gate")
+    void deadLettersAndResultsFillTheDisk() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "DISK_MB=150 MAX_MB=400 MESSAGE_BYTES=200000 BATCH=1 CONSUMED=100 REJECTS=5 STORES_RESULTS=1 REPORTS_PROGRESS=1");
+    }
+
+    @Test
+    @Tag("slow")
+    void plainMessagesWaitInManyQueuesBesideABusyOne() throws Exception {
+        assertThat(assertKeepsInvariants(
+                                "QUEUES=8000 BATCH=1 MESSAGE_BYTES=2000 BUSY_FACTOR=6 MAX_MB=450 MAX_CALLS=32000 WIDE_QUEUES=1000")
+                        .reachedLimit())
+                .as("plain messages were refused")
+                .isFalse();
+    }
+
+    @Test
+    @Tag("slow")
+    void filteredSubscribersHoldSmallMessages() throws Exception {
+        assertKeepsInvariants("SUBSCRIBERS=100 TYPES=2 MAX_COPIES=1500000");
+    }
+
+    @Test
+    @Tag("slow")
+    void oneOldEventWaitsInEachSubscriber() throws Exception {
+        assertKeepsInvariants("SUBSCRIBERS=30 DELAYED=1000000 CONSUMED=100 MESSAGE_BYTES=65536 BATCH=8 MAX_MB=300");
+    }
+
+    @Test
+    @Tag("slow")
+    void theKeysOfOneTenantFillTheHeap() throws Exception {
+        assertKeepsInvariantsAtLimit("BALLAST=66 TENANTS=1 KEYED=1 CONSUMED=100");
+    }
+
+    @Test
+    @Tag("slow")
+    void theSmallestOfThreeHeapsSetsTheLimit() throws Exception {
+        assertKeepsInvariantsAtLimit("NODES=3 BALLAST=66 NAMED=1 KEYED=1 MAX_COPIES=50000");
+    }
+
+    @Test
+    @Tag("slow")
+    void oneQueueUsesUpTheWaits() throws Exception {
+        assertKeepsInvariants("HEAP_MB=256 MAX_COPIES=1000 POLLING=12500");
+    }
+
+    /** Each kind runs alone, or the generous account of another could hide it. */
+    @ParameterizedTest
+    @Tag("slow")
+    @ValueSource(
+            strings = {
+                "IDLE=10000",
+                "SQS_POLLING=4000",
+                "CLIENT_POLLING=3000",
+                "STALLED_HEAD=4000",
+                "STALLED_UPLOAD=4900",
+                "NOT_READING=400",
+                "TLS=1 POLLING=2000"
+            })
+    void connectionsAreCharged(String connections) throws Exception {
+        assertKeepsInvariants("MAX_COPIES=1000 " + connections);
+    }
+
+    @Test
+    @Tag("slow")
+    void messagesOfAllKindsFillTheHeapWithoutBallast() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "G1=1 QUEUES=4 MAX_COPIES=3000000 MAX_MB=1000 MAX_CALLS=100000 KEYED=1 NAMED=2 PRIORITIZED=4 DELAYED=6"
+                        + " GROUPS=1000000 CONSUMED=10 ACKS=1 FAILS=1 REJECTS=1 HANGS=2 FORWARDS=1 STORES_RESULTS=1 CROWD_FIRST=1 POLLING=11000");
+    }
+}

@@ -1,0 +1,49 @@
+package io.raftqueue.server.capacity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.server.capacity.Violations.Invariant;
+import io.raftqueue.server.capacity.probe.Probe;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.function.LongUnaryOperator;
+
+/** Compares the directories and a backup with the formulas of sizing.md. */
+record DiskCheck(Cluster cluster, Violations violations) {
+    private static final long MB = 1_000_000;
+
+    /** The leader rewrites old messages in the background. */
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    void checkFilled(long backlog) {
+        for (Server server : cluster.servers) {
+            check(
+                    "the directory of " + server.id,
+                    server,
+                    server::directoryBytes,
+                    snapshot -> 4 * backlog + 2 * snapshot + 256 * MB);
+        }
+        check("the backup", cluster.first(), cluster.wire::backup, snapshot -> 2 * backlog + snapshot + 64 * MB);
+    }
+
+    void checkDrained() {
+        for (Server server : cluster.servers) {
+            check(
+                    "the drained directory of " + server.id,
+                    server,
+                    server::directoryBytes,
+                    snapshot -> snapshot + 128 * MB);
+        }
+    }
+
+    private void check(String subject, Server server, Callable<Long> size, LongUnaryOperator limitBySnapshot) {
+        violations.eventually(Invariant.DISK, subject, PATIENCE, () -> {
+            long limit =
+                    limitBySnapshot.applyAsLong(server.ask(Probe.Action.COMPACT).get("snapshot"));
+            long bytes = size.call();
+            String report = "%s has %d MB, and may have %d MB".formatted(subject, bytes / MB, limit / MB);
+            System.out.println(report);
+            assertThat(bytes).withFailMessage(report).isLessThanOrEqualTo(limit);
+        });
+    }
+}

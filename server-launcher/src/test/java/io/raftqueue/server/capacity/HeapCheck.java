@@ -1,0 +1,67 @@
+package io.raftqueue.server.capacity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.server.capacity.Violations.Invariant;
+import io.raftqueue.server.capacity.probe.Probe;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/** Compares the growth of each server's live heap with that of its accounts. */
+record HeapCheck(Shape shape, Cluster cluster, Violations violations) {
+    /** For classes and buffers that are set up at their first use. */
+    private static final long TOLERANCE_BYTES = 1 << 20;
+
+    /** What sizing.md allows a drained node beyond its start, apart from its caches. */
+    private static final long DRAINED_BYTES = 8 << 20;
+
+    /** A snapshot or a compaction in the background holds memory for a moment. */
+    private static final Duration PATIENCE = Duration.ofSeconds(6);
+
+    Map<Server, HeapSample> measure() throws IOException {
+        var samples = new HashMap<Server, HeapSample>();
+        for (Server server : cluster.servers) {
+            samples.put(server, measure(server));
+        }
+        return samples;
+    }
+
+    private HeapSample measure(Server server) throws IOException {
+        return new HeapSample(server.ask(Probe.Action.MEASURE_HEAP, shape.get(Setup.PLANTED_BYTES)));
+    }
+
+    /** Checks the growth since the earlier samples, and returns the new ones. */
+    Map<Server, HeapSample> checkGrowth(String subject, Map<Server, HeapSample> earlier) {
+        return compare(Invariant.HEAP, subject, earlier, HeapSample::uncounted, TOLERANCE_BYTES);
+    }
+
+    void checkDrained(Map<Server, HeapSample> start) {
+        compare(Invariant.DISK, "the heap after the drain", start, HeapSample::outsideCaches, DRAINED_BYTES);
+    }
+
+    private Duration patience() {
+        return shape.has(Setup.PLANTED_BYTES) ? Duration.ZERO : PATIENCE;
+    }
+
+    private Map<Server, HeapSample> compare(
+            Invariant invariant,
+            String subject,
+            Map<Server, HeapSample> earlier,
+            ToLongFunction<HeapSample> figure,
+            long limit) {
+        var samples = new HashMap<>(earlier);
+        earlier.forEach((server, before) ->
+                violations.eventually(invariant, subject + " on " + server.id, patience(), () -> {
+                    HeapSample now = measure(server);
+                    samples.put(server, now);
+                    long excess = figure.applyAsLong(now) - figure.applyAsLong(before);
+                    String report = (excess >> 10) + " KiB unexplained; " + now.since(before);
+                    System.out.println("heap of " + server.id + ", " + subject + ": " + report);
+                    assertThat(excess).withFailMessage(report).isLessThanOrEqualTo(limit);
+                }));
+        return samples;
+    }
+}

@@ -1,0 +1,40 @@
+package io.raftqueue.server.capacity;
+
+/** The servers of a run, and the bounds of its work. A switch is 0 or 1. */
+enum Setup implements Dimension {
+    /** One, or three, of which the last is wiped. */
+    NODES(1),
+    /** The heap of the last node. The others have 256 MB. */
+    HEAP_MB(128),
+    /** The percentage of that heap that is in use before the first message: see {@link Ballast}. */
+    BALLAST(0),
+    /** The size of each data directory at the disk watermark, or 0 for the real disk. */
+    DISK_MB(0),
+    /** Whether the servers use G1. In a small container, the JVM chooses the serial collector. */
+    G1(0),
+    TLS(0),
+    /** Whether the connections arrive before most of the messages, instead of after them. */
+    CROWD_FIRST(0),
+    /** The percentage of the messages that workers get while the queues fill. The others stay behind. */
+    CONSUMED(0),
+    /** The keys that the healthy queue holds from the start. */
+    HEALTHY_KEYS(1),
+    /** The bound on the messages, in which each subscriber's copy counts. */
+    MAX_COPIES(150_000),
+    /** The bound on their size, together with the traffic of the busy queue. */
+    MAX_MB(200),
+    MAX_CALLS(12_000),
+    /** The size of an uncounted structure for each stored message, which the test must find. */
+    PLANTED_BYTES(0);
+
+    private final int fallback;
+
+    Setup(int fallback) {
+        this.fallback = fallback;
+    }
+
+    @Override
+    public int fallback() {
+        return fallback;
+    }
+}
