@@ -43,6 +43,7 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     private volatile @Nullable String jgroupsGroup;
     private volatile @Nullable Duration electionTimeout;
     private volatile @Nullable DataSize maxHeap;
+    private volatile boolean pipelinedListeners;
 
     /** @throws IllegalArgumentException if the property contradicts its older name */
     Optional<Transport> transport() {
@@ -65,6 +66,10 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     Optional<Duration> electionTimeout() {
         return Optional.ofNullable(electionTimeout);
+    }
+
+    boolean pipelinedListeners() {
+        return pipelinedListeners;
     }
 
     Optional<DataSize> maxHeap() {
@@ -141,6 +146,8 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
                 .ifBound(value -> electionTimeout = value);
         binder.bind(PREFIX.append("max-heap"), Bindable.of(DataSize.class), handler)
                 .ifBound(value -> maxHeap = value);
+        binder.bind(PREFIX.append("listener.pipelined"), Bindable.of(Boolean.class), handler)
+                .ifBound(value -> pipelinedListeners = value);
     }
 
     private void bindQueue(Binder binder, ConfigurationPropertyName queue, BindHandler handler) {

@@ -55,6 +55,7 @@ final class ListenerScanner {
     private final ObjectProvider<WorkerOptionsCustomizer> customizers;
     private final Observations observations;
     private final Duration drain;
+    private final boolean pipelinedByDefault;
     private final List<DisabledJob> disabledJobs = new ArrayList<>();
     private final List<ListenerSubscription> subscriptions = new ArrayList<>();
 
@@ -64,7 +65,8 @@ final class ListenerScanner {
             PayloadCodecFactory codecs,
             ObjectProvider<WorkerOptionsCustomizer> customizers,
             Observations observations,
-            Duration drain) {
+            Duration drain,
+            boolean pipelinedByDefault) {
         if (drain.isNegative()) {
             throw new SetupException("raftqueue.drain is negative.", "Set it to 0 or more.");
         }
@@ -74,6 +76,7 @@ final class ListenerScanner {
         this.customizers = customizers;
         this.observations = observations;
         this.drain = drain;
+        this.pipelinedByDefault = pipelinedByDefault;
     }
 
     List<ListenerMethod> scan() {
@@ -232,7 +235,9 @@ final class ListenerScanner {
         }
         RaftQueue<?> plain = provider.queue(
                 resolve(annotation.value()), new CodecWithResults<>(codecs.codecFor(parameter.payloadType()), codecs));
-        RaftQueue<?> queue = annotation.pipelined() ? plain.pipelined() : plain;
+        boolean pipelined =
+                annotation.pipelined() || (pipelinedByDefault && !WrittenAttributes.has(found.method(), "pipelined"));
+        RaftQueue<?> queue = pipelined ? plain.pipelined() : plain;
         int concurrency = attribute(
                 "concurrencyString", annotation.concurrencyString(), Integer::valueOf, annotation.concurrency());
         WorkerOptions options =

@@ -68,7 +68,8 @@ public @interface QueueListener {
     String concurrencyString() default "";
 
     /**
-     * Whether messages that must stay in order are leased ahead; see {@link io.raftqueue.RaftQueue#pipelined}.
+     * Whether messages that must stay in order are leased ahead; see {@link io.raftqueue.RaftQueue#pipelined}. If it is
+     * omitted, the property {@code raftqueue.listener.pipelined} decides.
      *
      * @since 0.4.0
      */

@@ -97,14 +97,16 @@ public class RaftQueueAutoConfiguration {
             QueueConfigurer configurer,
             ObjectProvider<WorkerOptionsCustomizer> customizers,
             ObjectProvider<ObservationRegistry> observations,
-            RaftQueueProperties properties) {
+            RaftQueueProperties properties,
+            AddedProperties added) {
         var scanner = new ListenerScanner(
                 context.getBeanFactory(),
                 provider,
                 codecs,
                 customizers,
                 observations(observations),
-                properties.drain());
+                properties.drain(),
+                added.pipelinedListeners());
         return new ListenerContainer(
                 context, scanner, configurer, properties.listener().enabled(), properties.timeout());
     }

@@ -17,11 +17,15 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
@@ -277,6 +281,49 @@ class QueueListenerTest {
                 .sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().group("g"));
 
         assertThat(application.getBean(Pipelined.class).received.take()).containsExactly("a", "b", "c");
+    }
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @QueueListener(value = "composed", pipelined = false)
+    @interface OneAtATime {}
+
+    static class PipelinedOrNot {
+        final Map<String, Integer> firstBatches = new ConcurrentHashMap<>();
+
+        @QueueListener("omitted")
+        void omitted(List<String> batch) {
+            firstBatches.putIfAbsent("omitted", batch.size());
+        }
+
+        @QueueListener(value = "written", pipelined = false)
+        void written(List<String> batch) {
+            firstBatches.putIfAbsent("written", batch.size());
+        }
+
+        @OneAtATime
+        void composed(List<String> batch) {
+            firstBatches.putIfAbsent("composed", batch.size());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"raftqueue.listener.pipelined=true, 3", "raftqueue.listener.enabled=true, 1"})
+    void aPropertySetsTheDefaultOfPipelined(String property, int batchSize) {
+        var application =
+                applications.start(List.of(PipelinedOrNot.class, StarterOnly.class), beans -> {}, TEMPORARY, property);
+        Map<String, Integer> expected = Map.of("omitted", batchSize, "written", 1, "composed", 1);
+
+        for (String queue : expected.keySet()) {
+            application
+                    .getBean(RaftNode.class)
+                    .queue(queue, PayloadCodec.string())
+                    .sendAll(
+                            List.of("a", "b", "c"),
+                            payload -> SendOptions.none().group("g"));
+        }
+
+        await().untilAsserted(() -> assertThat(application.getBean(PipelinedOrNot.class).firstBatches)
+                .isEqualTo(expected));
     }
 
     static class OrderedBatches {
