@@ -68,6 +68,34 @@ final class BesideRabbitIT {
             new Case("slow disk: sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
             new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)));
 
+    private static final Handlers ONE = new Handlers(1, PREFETCH, false);
+    private static final Handlers PIPELINED = new Handlers(1, PREFETCH, false, new Order(true, 0, 1));
+    private static final Handlers BLOCKING = new Handlers(1, PREFETCH, true);
+
+    private static final List<Case> SERVICE_CASES = List.of(
+            new Case(
+                    "p99 us, 50 queues, 200/s, 20 ms away",
+                    system -> system.sendToHandler(20, 50, EIGHT, 200).p99Micros()),
+            new Case(
+                    "p99 us, 50 queues, 1,000/s",
+                    system -> system.sendToHandler(2, 50, ONE, 1_000).p99Micros()),
+            new Case(
+                    "p50 us, 50 queues, 200/s",
+                    system -> system.sendToHandler(2, 50, ONE, 200).p50Micros()),
+            new Case(
+                    "p50 us, 1 pipelined handler, 500/s",
+                    system -> system.sendToHandler(2, 1, PIPELINED, 500).p50Micros()),
+            new Case(
+                    "p50 us, 8 handlers, 5,000/s",
+                    system -> system.sendToHandler(2, 1, EIGHT, 5_000).p50Micros()),
+            new Case(
+                    "handled/s, 1 handler of 5 ms",
+                    system -> system.handledPerSecond(2, BLOCKING, Duration.ofMillis(5), 500)),
+            new Case(
+                    "handled/s, 50 queues with such a handler",
+                    system -> system.handledPerSecond(2, 50, BLOCKING, Duration.ofMillis(5), 8_000)),
+            new Case("sends/s, 1 KiB to 50 queues", system -> system.sendsPerSecondToMany(2, 50, 1 << 10, 256)));
+
     private static Case inOrder(String label, int handlers, Order order, Duration work, int backlog) {
         return new Case(
                 "handled/s in order, 2 ms away, " + label,
@@ -87,11 +115,20 @@ final class BesideRabbitIT {
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void onSlowDisks() throws Exception {
-        compare(
-                SLOW_DISK_CASES,
-                FaultyDisk.below(directory, directory)
-                        .slowFsync(Duration.ofMillis(2))
-                        .environment());
+        compare(SLOW_DISK_CASES, slowDisks());
+    }
+
+    /** Many listeners, light traffic and slow disks. The clients are 2 ms away unless a case says otherwise. */
+    @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    void asAnOrdinaryService() throws Exception {
+        compare(SERVICE_CASES, slowDisks());
+    }
+
+    private Map<String, String> slowDisks() throws Exception {
+        return FaultyDisk.below(directory, directory)
+                .slowFsync(Duration.ofMillis(2))
+                .environment();
     }
 
     private void compare(List<Case> cases, Map<String, String> disk) throws Exception {

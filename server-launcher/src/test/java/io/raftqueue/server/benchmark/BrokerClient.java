@@ -38,8 +38,11 @@ interface BrokerClient extends AutoCloseable {
         return send(QUEUE, payload);
     }
 
-    /** Consumes {@link #QUEUE} until the result is closed. */
-    AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) throws IOException;
+    /** Creates a further queue, if the system needs that. */
+    default void declare(String queue) throws IOException {}
+
+    /** Consumes a queue until the result is closed. */
+    AutoCloseable consume(String queue, Handlers handlers, Consumer<byte[]> handler) throws IOException;
 
     void purge(String queue) throws IOException;
 

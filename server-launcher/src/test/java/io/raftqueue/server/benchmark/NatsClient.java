@@ -58,7 +58,10 @@ final class NatsClient implements BrokerClient {
     }
 
     @Override
-    public AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) throws IOException {
+    public AutoCloseable consume(String queue, Handlers handlers, Consumer<byte[]> handler) throws IOException {
+        if (!queue.equals(QUEUE)) {
+            throw new IllegalArgumentException("the stream has only the queue " + QUEUE);
+        }
         var configuration = ConsumerConfiguration.builder()
                 .durable(CONSUMER)
                 .ackPolicy(AckPolicy.Explicit)

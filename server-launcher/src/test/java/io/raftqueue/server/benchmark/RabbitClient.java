@@ -66,6 +66,13 @@ final class RabbitClient implements BrokerClient {
         }
     }
 
+    @Override
+    public void declare(String queue) throws IOException {
+        if (!publishers.containsKey(queue)) {
+            publishers.put(queue, new Publisher(connection.createChannel(), queue));
+        }
+    }
+
     String version() {
         return String.valueOf(connection.getServerProperties().get("version"));
     }
@@ -106,14 +113,14 @@ final class RabbitClient implements BrokerClient {
     }
 
     @Override
-    public AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) throws IOException {
+    public AutoCloseable consume(String queue, Handlers handlers, Consumer<byte[]> handler) throws IOException {
         Channel channel = connection.createChannel();
         channel.basicQos(handlers.prefetch());
         ExecutorService pool = Executors.newFixedThreadPool(handlers.count());
         Executor executor = handlers.blocks() ? pool : Runnable::run;
         var closing = new AtomicBoolean();
         var cancelled = new CompletableFuture<Void>();
-        String tag = channel.basicConsume(QUEUE, false, new DefaultConsumer(channel) {
+        String tag = channel.basicConsume(queue, false, new DefaultConsumer(channel) {
             @Override
             public void handleDelivery(
                     String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {

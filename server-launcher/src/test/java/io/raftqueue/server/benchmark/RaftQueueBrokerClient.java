@@ -17,7 +17,11 @@ final class RaftQueueBrokerClient implements BrokerClient {
     private final Map<String, RaftQueue<byte[]>> queues = new ConcurrentHashMap<>();
 
     RaftQueueBrokerClient(int port) {
-        client = RaftQueueClient.builder().to("127.0.0.1:" + port).open();
+        this(RaftQueueClient.builder().to("127.0.0.1:" + port).open());
+    }
+
+    RaftQueueBrokerClient(RaftQueueClient client) {
+        this.client = client;
     }
 
     private RaftQueue<byte[]> queue(String name) {
@@ -35,8 +39,8 @@ final class RaftQueueBrokerClient implements BrokerClient {
     }
 
     @Override
-    public AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) {
-        RaftQueue<byte[]> queue = handlers.order().pipelined() ? queue(QUEUE).pipelined() : queue(QUEUE);
+    public AutoCloseable consume(String name, Handlers handlers, Consumer<byte[]> handler) {
+        RaftQueue<byte[]> queue = handlers.order().pipelined() ? queue(name).pipelined() : queue(name);
         int batchSize = handlers.order().batchSize();
         return batchSize == 1
                 ? queue.subscribe(handlers.count(), delivery -> handler.accept(delivery.payload()))
