@@ -37,6 +37,9 @@ public interface ClientBackend extends QueueBackend {
     CompletableFuture<Result> leaseOnArrival(
             Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late);
 
+    /** Whether a round trip takes at least {@link #DISTANT_NANOS}. */
+    boolean isDistant();
+
     /** Fails with NotAllowedException unless this client may receive from the queue. Changes nothing, and never blocks. */
     CompletableFuture<Void> checkMayReceive(String queue, long deadlineNanos);
 

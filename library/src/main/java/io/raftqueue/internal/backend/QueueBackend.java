@@ -87,6 +87,14 @@ public interface QueueBackend extends AutoCloseable {
     }
 
     /**
+     * Runs code that submits acks and then a lease on this thread, so that they share a request and a log entry. The code must
+     * not block.
+     */
+    default void joinAcks(Runnable submissions) {
+        submissions.run();
+    }
+
+    /**
      * Returns whether a command that another thread submits now could overtake one that the current thread has
      * submitted. If so, a command that must follow the current thread's, such as a handler's acknowledgement, has to
      * be submitted on this thread.

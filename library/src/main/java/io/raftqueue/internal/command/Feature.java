@@ -52,6 +52,9 @@ public enum Feature {
     /** The W3C trace of an SQS request is not shown as message attributes. */
     HIDDEN_REQUEST_TRACE(CommandCodec.LEVEL_9),
 
+    /** A node holds what a client can take from each queue, and leases for it on arrival. */
+    DEMANDS(CommandCodec.LEVEL_10),
+
     /** A client can ask which topics and queues pass messages to a queue. */
     SOURCES(CommandCodec.LEVEL_10),
     /** A leased message can have progress, and can be cancelled. A client decodes the results that say so. */

@@ -85,6 +85,11 @@ public record MemoryLimits(long heap) {
         return heap / 16;
     }
 
+    /** The demands of remote clients for messages, of which one client may hold thousands. */
+    public long demands() {
+        return heap / 8;
+    }
+
     /** Messages that were fetched and have not reached their callers. */
     public long fetchedMessages() {
         return heap / 4;

@@ -325,6 +325,14 @@ public final class ConnectionPool implements AutoCloseable {
         standbys.forEach(Standby::cancel);
     }
 
+    /** Makes the next request use another idle connection, which a load balancer may have routed to another server. */
+    public void rotate() {
+        Idle newest = idle.pollFirst();
+        if (newest != null) {
+            idle.addLast(newest);
+        }
+    }
+
     /** Returns how many addresses the host had when it was last resolved; at least 1. */
     public int addressCount() {
         return addresses.count();

@@ -114,6 +114,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
         if (service == null) {
             service = new ClientService(replica, replica, options, threads.timer, threads.readers());
             clientService = service;
+            whenClosed(service::close);
         }
         return service;
     }

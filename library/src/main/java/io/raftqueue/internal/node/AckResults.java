@@ -113,7 +113,7 @@ final class AckResults {
         if (results.isEmpty()) {
             return ack;
         }
-        ReplicatedQueueStats stats = node.backend.queueStats(ack.queue());
+        ReplicatedQueueStats stats = node.backend.recentQueueStats(ack.queue());
         if (stats != null && stats.settings().get(Setting.KEEP_OUTCOMES) == 0) {
             discarded.add(
                     "queue " + ack.queue()

@@ -90,9 +90,15 @@ final class Leases<T> implements WorkSource<T> {
         return queue.decoded(encoded, "it is leased, will be delivered again unless it is settled, and");
     }
 
+    /** The response to each lease has the stats, so a client needs no request for them. */
+    private ReplicatedQueueStats.Settings knownSettings() {
+        ReplicatedQueueStats stats = node.backend.cachedQueueStats(queue.name());
+        return stats == null ? ReplicatedQueueStats.Settings.INITIAL : stats.settings();
+    }
+
     /** Whether an ack frees capacity that a sender or another consumer may be waiting for. */
     boolean isBounded() {
-        ReplicatedQueueStats.Settings settings = node.settingValues(queue.name());
+        ReplicatedQueueStats.Settings settings = knownSettings();
         return settings.get(Setting.MAX_MESSAGES) > 0
                 || settings.get(Setting.MAX_BYTES) > 0
                 || settings.get(Setting.MAX_LEASED) > 0;
@@ -110,18 +116,23 @@ final class Leases<T> implements WorkSource<T> {
 
     @Override
     public int maxDeliveries() {
-        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
+        ReplicatedQueueStats stats = node.backend.cachedQueueStats(queue.name());
         return stats == null ? -1 : (int) stats.settings().get(Setting.MAX_DELIVERIES);
     }
 
     @Override
     public boolean limitsDeliveries() {
-        return node.settingValues(queue.name()).limitsDeliveries();
+        return knownSettings().limitsDeliveries();
     }
 
     @Override
     public boolean hasReadyMessages() {
         return FetchMode.ready(FetchMode.LEASE, node.backend.queueStats(queue.name())) > 0;
+    }
+
+    @Override
+    public void joinAcks(Runnable submissions) {
+        node.backend.joinAcks(submissions);
     }
 
     @Override
@@ -137,7 +148,7 @@ final class Leases<T> implements WorkSource<T> {
 
     @Override
     public boolean hasBacklogForRuns(boolean sequential) {
-        ReplicatedQueueStats stats = queue.isPipelined() ? null : node.backend.queueStats(queue.name());
+        ReplicatedQueueStats stats = queue.isPipelined() ? null : node.backend.cachedQueueStats(queue.name());
         return stats != null
                 && !stats.settings().limitsDeliveries()
                 && (sequential ? stats.depth() : stats.deliveries().blocked()) >= MIN_BACKLOG;

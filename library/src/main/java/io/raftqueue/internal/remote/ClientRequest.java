@@ -311,6 +311,7 @@ public sealed interface ClientRequest {
     /**
      * Long-polls until the queue has messages, then applies the lease at the first position of this request number. A
      * wait that times out writes nothing. A {@link Fence} ends the wait on any node, and recovers a lost response.
+     * Only clients before 0.6.0 send it.
      */
     record AwaitLease(long session, long request, Lease lease, long millis) implements ClientRequest {
         @Override
@@ -375,6 +376,85 @@ public sealed interface ClientRequest {
         }
     }
 
+    /** The session and request number under which a poll leases. The node opens the session with request 1. */
+    record PollId(long session, long request) {
+        private void write(WireWriter out) {
+            out.putVarint(session).putVarint(request);
+        }
+
+        private static PollId read(WireReader in) {
+            return new PollId(in.getVarint(1, Long.MAX_VALUE, "session"), in.getVarint(2, Long.MAX_VALUE, "request"));
+        }
+    }
+
+    /**
+     * Changes the {@link Demand}s that a node holds for a client, and long-polls until any of them end. The response has a
+     * {@link DemandReport}. A poll that leases nothing writes nothing. Needs format level 10.
+     *
+     * @param client a random number, under which each node keeps a table of the demands that it has received
+     * @param table unless it is 0, a node without this table responds at once
+     * @param withdrawn the ids of demands that are no longer wanted
+     * @param waitMillis 0 for a poll that only carries changes
+     */
+    record AwaitDemand(long client, PollId poll, long table, List<Demand> added, List<Long> withdrawn, long waitMillis)
+            implements ClientRequest {
+        /** The leases of a poll have the positions below this one. */
+        public static final int MAX_LEASES = 64;
+
+        @Override
+        public boolean isWrite() {
+            return true;
+        }
+
+        @Override
+        public void write(WireWriter out) {
+            poll.write(out.putByte(18).putVarint(client));
+            out.putVarint(table).putVarint(waitMillis);
+            Demand.writeIds(withdrawn, out);
+            Demand.writeAll(added, out);
+        }
+
+        private static AwaitDemand read(WireReader in) {
+            long client = in.getNumber("client");
+            PollId poll = PollId.read(in);
+            long table = in.getNumber("table");
+            long millis = in.getNumber("time to wait");
+            List<Long> withdrawn = Demand.readIds(in, MAX_QUEUES);
+            return new AwaitDemand(client, poll, table, Demand.readAll(in), withdrawn, millis);
+        }
+    }
+
+    /**
+     * Releases what polls have leased whose responses the client will never read. Afterwards they can lease on no node. The
+     * response has the stats of the queues that got messages back. Needs format level 10.
+     *
+     * @param queues the client needs the role receive for one of them, so that only writers can add to the log
+     */
+    record RevokePolls(long client, List<PollId> polls, List<String> queues) implements ClientRequest {
+        public static final int MAX_POLLS = 32;
+
+        @Override
+        public void write(WireWriter out) {
+            out.putByte(19).putVarint(client).putVarint(polls.size());
+            polls.forEach(poll -> poll.write(out));
+            out.putVarint(queues.size());
+            queues.forEach(out::putString);
+        }
+
+        private static RevokePolls read(WireReader in) {
+            long client = in.getNumber("client");
+            List<PollId> polls = new ArrayList<>();
+            for (int left = in.getCount(1, MAX_POLLS, 2, "number of polls"); left > 0; left--) {
+                polls.add(PollId.read(in));
+            }
+            List<String> queues = ClientRequest.queues(in);
+            if (queues.isEmpty()) {
+                throw in.malformed("it names no queue");
+            }
+            return new RevokePolls(client, polls, queues);
+        }
+    }
+
     /** Whether it can change a queue. */
     default boolean isWrite() {
         return false;
@@ -433,6 +513,8 @@ public sealed interface ClientRequest {
             case 15 -> new GetSubscribers(queue(in));
             case 16 -> GetOutcomes.read(in);
             case 17 -> new GetSources(queue(in));
+            case 18 -> AwaitDemand.read(in);
+            case 19 -> RevokePolls.read(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
     }

@@ -66,7 +66,7 @@ public sealed class Protocol permits Protocol1 {
         return true;
     }
 
-    /** Whether it has {@link ClientRequest.AwaitLease}. */
+    /** Whether it has {@link ClientRequest.AwaitDemand}. */
     public boolean leasesOnArrival() {
         return true;
     }

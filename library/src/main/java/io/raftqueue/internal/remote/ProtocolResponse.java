@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *     1-based position of a queue
  * @param bodies the bodies of the fetched or browsed messages
  * @param messages the browsed messages
+ * @param demands present only in the response to a {@link ClientRequest.AwaitDemand}
  */
 public record ProtocolResponse(
         int level,
@@ -46,7 +47,8 @@ public record ProtocolResponse(
         List<@Nullable Result> results,
         Map<Integer, ClientFailure> failures,
         List<Body> bodies,
-        QueueBackend.@Nullable Messages messages) {
+        QueueBackend.@Nullable Messages messages,
+        @Nullable DemandReport demands) {
 
     /**
      * A message body, encoded by {@link io.raftqueue.internal.command.MessageCodec}.
@@ -59,6 +61,26 @@ public record ProtocolResponse(
     private static final int MAX_TEXT_LENGTH = 1 << 16;
     private static final Result NONE = new Result.Done();
 
+    public ProtocolResponse(
+            int level,
+            long secret,
+            ServerInfo server,
+            long waitedMillis,
+            String statusLine,
+            Map<String, @Nullable ReplicatedQueueStats> queues,
+            List<@Nullable Result> results,
+            Map<Integer, ClientFailure> failures,
+            List<Body> bodies,
+            QueueBackend.@Nullable Messages messages) {
+        this(level, secret, server, waitedMillis, statusLine, queues, results, failures, bodies, messages, null);
+    }
+
+    /** Returns a copy with this report and these stats. */
+    public ProtocolResponse withDemands(DemandReport report, Map<String, @Nullable ReplicatedQueueStats> stats) {
+        return new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, stats, results, failures, bodies, messages, report);
+    }
+
     public byte[] encode(int version) {
         Protocol protocol = Protocol.of(version);
         return protocol.translate(this).write(protocol);
@@ -66,6 +88,9 @@ public record ProtocolResponse(
 
     /** Returns this response in terms that a client of this level knows: see {@link ClientRequest#LEVEL_HEADER}. */
     public ProtocolResponse forClient(int clientLevel) {
+        if (demands != null) {
+            return this; // its client knows level 10, even if a proxy has removed the header
+        }
         return (Feature.LONG_JOBS.isIn(clientLevel) ? this : withoutLongJobs()).withRefusalsFor(clientLevel);
     }
 
@@ -195,6 +220,9 @@ public record ProtocolResponse(
         if (messages != null) {
             write(messages, extended, out);
         }
+        if (demands != null) {
+            demands.write(out);
+        }
         return out.toByteArray();
     }
 
@@ -241,9 +269,10 @@ public record ProtocolResponse(
             bodies.add(new Body(in.getNumber("body queue"), in.getNumber("id of a body"), in.getBytes("body")));
         }
         QueueBackend.Messages messages = in.getFlag() ? messages(in, extended) : null;
+        DemandReport demands = extended && in.remaining() > 0 ? DemandReport.read(in, results.size()) : null;
         in.end();
         return new ProtocolResponse(
-                level, secret, server, waitedMillis, statusLine, queues, results, failures, bodies, messages);
+                level, secret, server, waitedMillis, statusLine, queues, results, failures, bodies, messages, demands);
     }
 
     private static QueueBackend.Messages messages(WireReader in, boolean extended) {

@@ -18,6 +18,7 @@ class MemoryLimitsTest {
             "stateInShortHeap",
             "outcomes",
             "outcomeWaits",
+            "demands",
             "stateForSends",
             "stateForLeases",
             "stateWithReserve",

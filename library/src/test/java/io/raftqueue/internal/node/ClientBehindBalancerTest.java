@@ -45,7 +45,7 @@ class ClientBehindBalancerTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     /** The end of the headers, the version, no cluster id, and the type of a request that waits for messages. */
-    static final String AWAIT = "\r\n\r\n\2\0\6";
+    static final String AWAIT = "\r\n\r\n\2\0\22";
 
     /** The same for a request with commands. */
     private static final String APPLY = "\r\n\r\n\2\0\1";

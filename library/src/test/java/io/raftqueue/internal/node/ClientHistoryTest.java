@@ -192,6 +192,9 @@ class ClientHistoryTest {
         }
         callers.add(SingleNodeFixture.runOnNewThread(() -> take(client.queue(TAKES, PayloadCodec.string()))));
         workers.add(client.queue(JOBS, PayloadCodec.string()).subscribe(4, this::handle));
+        for (int i = 0; i < 12; i++) { // so many demands stay on a node between polls
+            workers.add(client.queue("idle" + i, PayloadCodec.string()).subscribe(1, this::handle));
+        }
     }
 
     private void handle(Delivery<String> delivery) {

@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,19 +18,17 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How a client waits for messages: with a lease inside the waiting request, or with one signal for many queues. */
+/** How a client waits for messages: the node leases into a waiting request, or only signals. */
 @Timeout(60)
 class ClientWaitingTest {
-    /** The end of the headers, the version, no cluster id, and either kind of request. */
-    private static final Pattern AWAIT_LEASE = Pattern.compile("\r\n\r\n\2\0[\10\13]");
-
+    /** The end of the headers, the version, no cluster id, and the kind of request. */
     private static final String APPLY = "\r\n\r\n\2\0\1";
+
     private static final Duration LONG = Duration.ofHours(1);
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
@@ -51,9 +50,8 @@ class ClientWaitingTest {
     }
 
     private static boolean isWaitingLease(byte[] request) {
-        return AWAIT_LEASE
-                .matcher(new String(request, StandardCharsets.ISO_8859_1))
-                .find();
+        return ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitDemand poll
+                && poll.added().stream().anyMatch(demand -> demand.lease() != null);
     }
 
     /** Like HAProxy by default, this does not tell the node when the client disconnects. */
@@ -94,20 +92,12 @@ class ClientWaitingTest {
 
     @Test
     void waitThatOutlivesItsWorkerLeasesNothing() {
-        var staleWaitEnded = new CompletableFuture<Void>();
-        balancer.rule = (connection, request) -> {
-            byte[] response = forward(connection, request);
-            if (isWaitingLease(request)) {
-                staleWaitEnded.complete(null);
-            }
-            return response;
-        };
+
         orders.subscribe(4, delivery -> {});
         awaitWaitingOnTheNode();
         client.close();
-
+        assertThat(fixture.node.hasWaitingConsumers("orders")).isFalse();
         fixture.queue().send("a");
-        staleWaitEnded.join();
 
         assertThat(fixture.node.queueStats("orders").leased()).isZero();
         assertThat(fixture.queue().poll()).isEqualTo("a");

@@ -622,4 +622,9 @@ public class InMemoryReplica implements Replica {
         CompletableFuture.runAsync(() -> {}, engine).join();
         engine.shutdown();
     }
+
+    /** Advances the cluster time from the next command on. For subclasses that apply commands on the thread of the test. */
+    public void skip(Duration time) {
+        ahead += time.toMillis();
+    }
 }

@@ -281,7 +281,7 @@ class RepeatingProxyTest {
         queue.configure(settings -> settings.lease(Duration.ofHours(1)));
         queue.purge();
         proxy.rule = (connection, request) -> {
-            if (!(ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitLease)) {
+            if (!(ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitDemand)) {
                 return forward(connection, request);
             }
             proxy.rule = this::forward;

@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
@@ -61,6 +62,28 @@ class ClientProtocolTest {
                                 new ClientRequest.Resolve(
                                         7, 3, List.of(new ClientRequest.Resolve.Position(5, ClientRole.SEND, "q")))),
                         "02 00 0c 07 03 01 05 0473656e64 0171"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.AwaitDemand(
+                                        9,
+                                        new ClientRequest.PollId(7, 3),
+                                        6,
+                                        List.of(
+                                                new Demand(1, new Watch("r", false), null, 8),
+                                                Demand.toLease(2, new DeliveryCommand.Lease("q", 8, 9, 0, 10), 0)),
+                                        List.of(4L),
+                                        5)),
+                        "02 00 12 09 07 03 06 05 01 04 02 01 08 00 0172 00 02 00 01"
+                                + " 05 0000000000000000 0000000000000001 00 01 00 01 0a 0171 08 09 00 0a"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.RevokePolls(
+                                        9, List.of(new ClientRequest.PollId(7, 3)), List.of("q"))),
+                        "02 00 13 09 01 07 03 01 0171"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetRedrives("q")), "02 00 0d 0171"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetTenants("q", 5)), "02 00 0e 0171 05"),
                 Arguments.of(new Envelope(2, null, new ClientRequest.GetSubscribers("q")), "02 00 0f 0171"),
@@ -147,6 +170,19 @@ class ClientProtocolTest {
 
         assertThat(response.encode(1)).isEqualTo(bytes("01 06 04 03683a31" + rest));
         assertThat(response.encode(2)).isEqualTo(bytes("02 06 04 03683a31 016e 01" + CLUSTER_HEX + "05" + rest));
+        assertThat(ProtocolResponse.decode(response.encode(2))).isEqualTo(response);
+    }
+
+    @Test
+    void reportOnDemandsFollowsTheResponse() {
+        var plain = new ProtocolResponse(
+                10, 0, ServerInfo.UNKNOWN, 0, "", Map.of(), List.of(new Result.Done()), Map.of(), List.of(), null);
+        var refused = Map.of(6L, new ClientFailure(ClientFailure.Kind.NOT_ALLOWED, "x"));
+        ProtocolResponse response = plain.withDemands(
+                new DemandReport(9, 3, DemandReport.State.UNATTENDED, List.of(4L), List.of(5L), refused), Map.of());
+
+        assertThat(response.encode(2))
+                .isEqualTo(bytes(HexFormat.of().formatHex(plain.encode(2)) + "09 03 02 01 04 01 05 01 06 05 0178"));
         assertThat(ProtocolResponse.decode(response.encode(2))).isEqualTo(response);
     }
 

@@ -97,6 +97,9 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
             List<String> queues =
                     await.queues().stream().map(ClientRequest.Watch::queue).toList();
             call.markLongPoll(queues, WATCH_BYTES * queues.size());
+        } else if (request
+                instanceof ClientRequest.AwaitDemand) { // it serves any demand, and the node charges those itself
+            call.markLongPoll(List.of(), 0);
         } else if (request instanceof ClientRequest.GetOutcomes get) { // the node charges its lookups itself
             call.markLongPoll(get.lookups().stream().map(OutcomeLookup::queue).toList(), 0);
         } else {

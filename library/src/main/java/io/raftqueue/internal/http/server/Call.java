@@ -291,7 +291,7 @@ public final class Call implements AuthContext {
      * @param extraBytes the heap that it holds beyond a wait for one message
      */
     public void markLongPoll(List<String> queues, long extraBytes) {
-        boolean single = queues.stream().allMatch(queues.get(0)::equals);
+        boolean single = !queues.isEmpty() && queues.stream().allMatch(queues.get(0)::equals);
         long bytes = WAIT_BYTES + extraBytes;
         var wait = new WaitShares.Wait(
                 single ? queues.get(0) : WaitShares.SEVERAL_QUEUES, connection.bytes() + bytes, this::shed);

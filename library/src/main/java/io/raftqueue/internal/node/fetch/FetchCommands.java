@@ -27,6 +27,9 @@ final class FetchCommands {
     /** No memory is reserved for a fetch that waits, because it usually gets nothing, so it must be small. */
     private static final int MAX_WAITING_BYTES = 256 << 10;
 
+    /** A distant client needs several, so that one waits at the server while the others are in transit. */
+    private static final int MAX_WAITING_FETCHES = 4;
+
     /** A message that comes back counts as the largest of its former neighbors. Those of this size are kept apart. */
     private static final long MAX_OVERESTIMATE_BYTES = 16 << 10;
 
@@ -45,6 +48,29 @@ final class FetchCommands {
         this.consumers = consumers;
 
         this.boundedLevel = new Command.Take(queue, 1, 1).level();
+    }
+
+    /** Returns the stats of the queue. A client refreshes them only if they show no message, because a fetch brings new ones. */
+    @Nullable
+    ReplicatedQueueStats stats() {
+        ReplicatedQueueStats cached = consumers.backend.cachedQueueStats(queue);
+        return consumers.client == null || FetchMode.ready(mode, cached) > 0
+                ? cached
+                : consumers.backend.queueStats(queue);
+    }
+
+    /** Returns how many fetches may wait at a server for a message. */
+    int maxWaiting() {
+        ClientBackend client = consumers.client;
+        if (client == null || !mode.leases()) {
+            return 0;
+        }
+        return client.isDistant() ? MAX_WAITING_FETCHES : 1;
+    }
+
+    /** Whether one fetch that waits can get all the messages of the queue. */
+    static boolean fitsWaitingFetch(@Nullable ReplicatedQueueStats stats, int wanted) {
+        return stats != null && stats.depth() < Math.min(wanted, MAX_MESSAGES) && stats.bytes() < MAX_WAITING_BYTES;
     }
 
     /** Whether a command would lose options only because this client has yet to learn the format level. */
@@ -88,7 +114,7 @@ final class FetchCommands {
 
     /** Returns by how much these messages may count for more than the queue's bytes, because they come back. */
     private long margin(int messages) {
-        ReplicatedQueueStats stats = consumers.backend.queueStats(queue);
+        ReplicatedQueueStats stats = consumers.backend.cachedQueueStats(queue);
         return stats != null && stats.deliveries().headTracked() ? messages * MAX_OVERESTIMATE_BYTES : 0;
     }
 

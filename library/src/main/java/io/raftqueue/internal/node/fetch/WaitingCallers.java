@@ -88,6 +88,10 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean retired;
 
+    /** Whether the last fetch waited at a server, and got messages. */
+    @GuardedBy("this")
+    private boolean keepsUp;
+
     /** Whether a server has confirmed that this client has the receive role. */
     private volatile boolean mayReceive;
 
@@ -229,10 +233,15 @@ final class WaitingCallers {
         noMemory = false;
         // Messages of a cancelled fetch must be returned first, or others would overtake them.
         if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
-            ReplicatedQueueStats stats = consumers.backend.queueStats(queue);
+            ReplicatedQueueStats stats = commands.stats();
             long available = FetchMode.ready(mode, stats);
             long availableBytes = stats == null ? 0 : stats.bytes();
             if (mode.isPipelined() && available > 0) {
+                if (keepsUp
+                        && handovers.returning() == 0
+                        && FetchCommands.fitsWaitingFetch(stats, waitQueue.firstUncovered.max)) {
+                    proposeWaiting(outside); // an ordinary fetch would wait for the response to the acks before it
+                }
                 // Each caller needs a fetch of its own, and one available message can start a whole run.
                 while (waitQueue.firstUncovered != null && available > fetches.callers - fetches.waiting && !noMemory) {
                     propose(available, availableBytes, outside);
@@ -247,7 +256,8 @@ final class WaitingCallers {
             } else if (available == 0 && handovers.returning() == 0) {
                 proposeWaiting(outside);
                 ClientBackend client = consumers.client;
-                if (client != null && waitQueue.firstUncovered != null) { // a member reports all arrivals unasked
+                // A member reports all arrivals unasked, and a fetch that waits brings the stats with it.
+                if (client != null && waitQueue.firstUncovered != null && fetches.waiting == 0) {
                     outside.add(() -> client.watchQueue(queue, mode.leases()));
                 }
                 checkEmpty(outside);
@@ -333,10 +343,13 @@ final class WaitingCallers {
     /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
     @GuardedBy("this")
     private void proposeWaiting(List<Runnable> outside) {
-        if (!mode.leases() || consumers.client == null || waitQueue.coversCallerThatIsNotWaiting()) {
+        int max = commands.maxWaiting();
+        if (max == 0 || waitQueue.coversCallerThatIsNotWaiting()) {
             return;
         }
-        for (Caller<?> next = waitQueue.firstUncovered; next != null && next.waiting; next = waitQueue.firstUncovered) {
+        for (Caller<?> next = waitQueue.firstUncovered;
+                next != null && next.waiting && fetches.waiting < max;
+                next = waitQueue.firstUncovered) {
             long now = consumers.clock.nanoTime();
             var fetch = new Fetch(List.of(next), waitQueue.lastSequence, now, now + next.timeoutNanos);
             if (!commands.submitWaiting(
@@ -440,6 +453,7 @@ final class WaitingCallers {
         fetches.settle(fetch, FetchedMessage.size(messages), outside);
         if (fetch.inFlight) {
             fetch.arrived = messages;
+            keepsUp = fetch.waits && !messages.isEmpty();
             serve(outside);
         } else {
             handovers.putBack(messages, outside); // no caller needs them any more

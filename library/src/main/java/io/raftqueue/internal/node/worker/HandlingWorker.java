@@ -133,6 +133,24 @@ final class HandlingWorker<T> implements Worker {
                 lock.notifyAll();
             }
         }
+        if (settlesBeforeLease(effects)) {
+            queue.joinAcks(() -> performAll(origin, effects));
+        } else {
+            performAll(origin, effects);
+        }
+        return result;
+    }
+
+    private boolean settlesBeforeLease(List<Effect<LeasedDelivery<T>>> effects) {
+        for (int i = 1; i < effects.size(); i++) {
+            if (effects.get(i) instanceof Effect.Lease && effects.get(i - 1) instanceof Effect.Settle) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void performAll(WorkerMachine<LeasedDelivery<T>> origin, List<Effect<LeasedDelivery<T>>> effects) {
         for (int i = 0; i < effects.size(); i++) {
             try {
                 perform(origin, effects.get(i));
@@ -142,7 +160,6 @@ final class HandlingWorker<T> implements Worker {
                 }
             }
         }
-        return result;
     }
 
     private void report(VoidEvent<T> event) {

@@ -54,6 +54,11 @@ final class RequestSizing {
         return blocksBacklog && prefetch.isNetworkBound();
     }
 
+    /** Returns whether a lease behind an ack will find what the ack unblocks. A single handler always leases there. */
+    boolean expectsUnblocking(int concurrency) {
+        return leasesBehindAcks() || (blocksBacklog && concurrency == 1);
+    }
+
     /**
      * Returns how many messages to request now, or 0.
      *

@@ -56,6 +56,9 @@ public interface WorkSource<T> {
     /** Settles deliveries with the same {@link LeasedDelivery#queueUid} in one step. Completes with the stale ones. */
     CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement settlement);
 
+    /** See {@link io.raftqueue.internal.backend.QueueBackend#joinAcks}. */
+    void joinAcks(Runnable submissions);
+
     /** Extends leases. Before the future completes, each delivery has its new deadline or has ended. */
     CompletableFuture<Void> extend(List<LeasedDelivery<T>> deliveries, long leaseNanos);
 

@@ -701,7 +701,7 @@ final class WorkerMachine<M extends HeldMessage> {
         int runLength = batchSize + window / concurrency / batchSize * batchSize;
         var request = new LeaseRequest(
                 Math.min(max, suspects.limit()), waitNanos, prefetches, runLength, concurrency == 1, now);
-        request.followsAcks = sizing.leasesBehindAcks() && settlements.isAnyInFlight();
+        request.followsAcks = sizing.expectsUnblocking(concurrency) && settlements.isAnyInFlight();
         requests.submit(request);
         return request;
     }

@@ -13,6 +13,7 @@ final class AttemptFailure extends Exception {
     private static final Set<ErrorCode> PASSED_ON = Set.of(
             ErrorCode.TOO_OFTEN,
             ErrorCode.OVERLOADED,
+            ErrorCode.TOO_MANY_WAITS,
             ErrorCode.UPGRADE_REQUIRED,
             ErrorCode.STALLED,
             ErrorCode.REMOVED);

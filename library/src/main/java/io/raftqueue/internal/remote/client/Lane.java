@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.httpclient.Standby;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.Protocol;
@@ -24,6 +25,7 @@ final class Lane {
     private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final int MAX_LIGHT_CALLS = 3;
+    private static final int MAX_REQUESTS_OF_SLOW_HANDLERS = 3;
 
     final ArrayDeque<CommandCall> waiting = new ArrayDeque<>();
     final ArrayDeque<LaneRequest> inFlight = new ArrayDeque<>();
@@ -62,6 +64,10 @@ final class Lane {
     private int expected = 1;
 
     private long lingerDeadline;
+    private long respondedAt;
+
+    /** For how many more responses the lane serves slow handlers; see {@link #onHandlerReturned}. */
+    private int slowResponses;
 
     Lane(Servers servers, Condition ready, Condition progress) {
         this.servers = servers;
@@ -69,6 +75,7 @@ final class Lane {
         this.progress = progress;
         this.retryAt = servers.clock.nanoTime();
         this.lingerDeadline = retryAt;
+        this.respondedAt = retryAt;
     }
 
     /** The calls up to this sequence number have been applied, or never will be. */
@@ -97,6 +104,19 @@ final class Lane {
         call.sequence = ++lastSequence;
         waiting.add(call);
         waitingBytes += call.size;
+    }
+
+    /**
+     * Records a call that has arrived together with its worker's next lease. Such a worker is idle until the response. If it has
+     * missed the linger, its kind gains nothing from one, and would wait for the request in flight as well.
+     */
+    void onHandlerReturned(CommandCall call, long now) {
+        if (call.command instanceof DeliveryCommand.Lease lease
+                && lease.max() == 1
+                && !inFlight.isEmpty()
+                && now - respondedAt > MAX_LINGER_NANOS) {
+            slowResponses = MAX_REQUESTS_OF_SLOW_HANDLERS;
+        }
     }
 
     /** Whether the call that was just added can change {@link #nanosUntilReady}. Saves a wake-up for each call. */
@@ -134,6 +154,10 @@ final class Lane {
         LaneRequest previous = inFlight.getLast();
         boolean light = first.isSend() && previous.calls.size() <= MAX_LIGHT_CALLS;
         int max = servers.roundTrips.maxInFlight(full, light, now);
+        if (slowResponses > 0) {
+            max = Math.max(
+                    max, Math.min(MAX_REQUESTS_OF_SLOW_HANDLERS, servers.roundTrips.maxInFlight(full, true, now)));
+        }
         if (inFlight.size() >= max
                 || failing
                 || previous.calls.isEmpty()
@@ -330,7 +354,10 @@ final class Lane {
         failing &= !inFlight.isEmpty();
         consecutiveRollbacks = 0;
         expected = Math.max(1, Math.min(ClientCommand.MAX_COMMANDS_PER_REQUEST, queuedBefore + oldest.calls.size()));
-        lingerDeadline = now + Math.min(MAX_LINGER_NANOS, tookNanos / 2);
+
+        respondedAt = now;
+        lingerDeadline = slowResponses > 0 ? now : now + Math.min(MAX_LINGER_NANOS, tookNanos / 2);
+        slowResponses = Math.max(0, slowResponses - 1);
         updateResolved();
     }
 

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.command.ReplicatedQueueStats;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,18 +80,16 @@ final class QueueStatsCache {
     }
 
     /**
-     * Handles a long-poll response, and returns the queues that have messages. Their stats are accepted even though that
-     * server may lag behind another.
+     * Handles a long-poll response. The stats of queues with messages are accepted even though that server may lag behind
+     * another.
      */
-    List<String> acceptArrivals(ServerReply reply) {
-        List<String> arrived = new ArrayList<>(1);
+    void acceptArrivals(ServerReply reply) {
+
         reply.response().queues().forEach((queue, stats) -> {
             if (stats != null && stats.available(false) > 0) {
                 cache.put(queue, new CachedStats(stats, reply.requestedAt()));
-                arrived.add(queue);
             }
         });
-        return arrived;
     }
 
     /** Forgets everything, because the client has moved to another cluster. */

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
@@ -17,17 +16,13 @@ import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's long polls that only signal new messages. One poll covers many queues. A poll changes nothing, so it can be
- * aborted at any time to add more queues. Thread-safe.
+ * The fallback for clusters before 0.6.0, which hold no demands: long polls that only signal new messages. One poll covers
+ * many queues. A poll changes nothing, so it can be aborted at any time to add more queues. Thread-safe.
  */
 final class QueueWatcher {
-    /** Shorter than the default timeouts of proxies. */
-    static final long POLL_MILLIS = 8_000;
 
     /** Queues are added in a poll of their own up to this number of polls, because aborting one closes its connection. */
     private static final int MAX_POLLS = 3;
@@ -35,16 +30,13 @@ final class QueueWatcher {
     /** The time for which new queues are collected before a poll is aborted for them. */
     private static final long MERGE_DELAY_MILLIS = 5;
 
-    private static final long RETRY_DELAY_MILLIS = 1_000;
-
     private record Poll(Exchange exchange, List<ClientRequest.Watch> queues) {}
 
     private final Servers servers;
     private final Lifecycle lifecycle;
     private final ScheduledExecutorService timer;
     private final QueueStatsCache stats;
-    private final Consumer<String> onArrival;
-    private final BiConsumer<String, Supplier<RuntimeException>> onRejection;
+    private final BiConsumer<String, @Nullable Throwable> onWatchEnded;
 
     /** The queues that are pending or in a poll. */
     @GuardedBy("this")
@@ -59,20 +51,18 @@ final class QueueWatcher {
     @GuardedBy("this")
     private boolean mergeScheduled;
 
-    /** @param onArrival called with a queue that has messages, before the listeners of {@code stats} */
+    /** @param onWatchEnded called with a queue that is no longer watched, and with the failure if there was one */
     QueueWatcher(
             Servers servers,
             Lifecycle lifecycle,
             ScheduledExecutorService timer,
             QueueStatsCache stats,
-            Consumer<String> onArrival,
-            BiConsumer<String, Supplier<RuntimeException>> onRejection) {
+            BiConsumer<String, @Nullable Throwable> onWatchEnded) {
         this.servers = servers;
         this.lifecycle = lifecycle;
         this.timer = timer;
         this.stats = stats;
-        this.onArrival = onArrival;
-        this.onRejection = onRejection;
+        this.onWatchEnded = onWatchEnded;
     }
 
     synchronized List<String> queues() {
@@ -95,7 +85,7 @@ final class QueueWatcher {
             Poll started = poll;
             servers.sendAsync(
                     poll.exchange,
-                    new ClientRequest.Await(poll.queues, POLL_MILLIS),
+                    new ClientRequest.Await(poll.queues, Demands.POLL_MILLIS),
                     () -> !lifecycle.isStopped(),
                     (reply, failure) -> onEnded(started, reply, failure));
         }
@@ -156,9 +146,9 @@ final class QueueWatcher {
         }
         try {
             if (reply != null) {
-                stats.acceptArrivals(reply).forEach(onArrival);
+                stats.acceptArrivals(reply);
             }
-            ended.forEach(queue -> notify(queue, failed.get(queue)));
+            ended.forEach(queue -> onWatchEnded.accept(queue, failed.get(queue)));
         } finally {
             startPolls();
         }
@@ -174,16 +164,5 @@ final class QueueWatcher {
     private static boolean concerns(ProtocolResponse response, String queue) {
         return response.queues().containsKey(queue)
                 || (response.queues().isEmpty() && response.failures().isEmpty());
-    }
-
-    private void notify(String queue, @Nullable Throwable failure) {
-        if (failure == null) {
-            stats.notifyListeners(queue);
-        } else if (failure instanceof NotAllowedException denied) {
-            onRejection.accept(
-                    queue, () -> new NotAllowedException(denied.errorCause(), String.valueOf(failure.getMessage())));
-        } else {
-            var unused = timer.schedule(() -> stats.notifyListeners(queue), RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
-        }
     }
 }

@@ -4,10 +4,12 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.ClientBackend;
 import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.JoinedAcks;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.backend.OutcomeSource;
@@ -63,12 +65,10 @@ import org.jspecify.annotations.Nullable;
 /** The backend of a client, which reaches the cluster through its servers. */
 public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private static final long TICK_MILLIS = 20;
+    private static final long WATCH_RETRY_MILLIS = 1_000;
     private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
-    /**
-     * A long poll looks the same as a dead server. A periodic stats request distinguishes them, and also finds
-     * messages.
-     */
+    /** A long poll looks the same as a dead server. A periodic stats request distinguishes them, and finds messages to take. */
     private static final long PROBE_INTERVAL_MILLIS = 2_000;
 
     /** An application that has asked whether the client is ready will ask again, so probes continue for this long. */
@@ -80,8 +80,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private static final long MAX_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** Longer than a long poll, after which the stats of its queues are refreshed anyway. */
-    private static final long MAX_RECENT_STATS_AGE_NANOS =
-            TimeUnit.MILLISECONDS.toNanos(QueueWatcher.POLL_MILLIS + 2_000);
+    private static final long MAX_RECENT_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(Demands.POLL_MILLIS + 2_000);
 
     private final String name;
     private final Duration deadline;
@@ -96,6 +95,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
     private final HeaderSizes headerSizes =
             new HeaderSizes(queues::stats, heap.budget().heap());
+    private final JoinedAcks<CommandCall> joinedAcks = new JoinedAcks<>(this::send);
     private final Supervisor supervisor;
     private volatile Requests requests;
     private volatile Future<?> probes;
@@ -152,21 +152,15 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     }
 
     private Requests newRequests() {
-        var waitingLeases = new WaitingLeases(servers, lifecycle, threads, timer, queues, this::onFetchResponse);
-        var watcher = new QueueWatcher(
-                servers,
-                lifecycle,
-                timer,
-                queues,
-                waitingLeases::onArrival,
-                (queue, reason) -> rejectionListeners.forEach(each -> each.accept(queue, reason)));
+
         return new Requests(
                 new RequestSender(servers, lifecycle, supervisor, threads, this::onFetchResponse),
                 new ReadBarrierBatcher(servers, this::onResponse),
-                waitingLeases,
-                watcher,
+                new DemandPolls(servers, lifecycle, threads, timer, queues, this::onFetchResponse),
+                new QueueWatcher(servers, lifecycle, timer, queues, this::onWatchEnded),
+                ConcurrentHashMap.newKeySet(),
                 new OutcomePolls(servers, lifecycle, timer, 0),
-                new OutcomePolls(servers, lifecycle, timer, QueueWatcher.POLL_MILLIS));
+                new OutcomePolls(servers, lifecycle, timer, Demands.POLL_MILLIS));
     }
 
     private Future<?> scheduleProbes() {
@@ -189,13 +183,14 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         }
     }
 
-    /** Fails the calls in progress and starts afresh. The old long polls end by themselves, and return what they lease. */
+    /** Fails the calls in progress and starts afresh. The old long polls return what they have leased. */
     private void recover() {
         probes.cancel(false);
         probes = scheduleProbes();
         tickScheduled.set(false); // its task may have been lost. If not, both run until the client is idle
         scheduleTick();
         requests.commands().discard(this::recoveryException);
+        requests.demands().discard();
         calls.failAll(this::recoveryException, supervisor.incident());
         calls.failLostCompletions(supervisor.incident());
         checkingHealth.set(false);
@@ -228,8 +223,11 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     private void probe() {
         requests.watcher().queues().forEach(this::refresh);
-        requests.waitingLeases().queues().forEach(this::refresh);
-        if (clock.nanoTime() - healthWantedUntil < 0 || !requests.outcomeWaits().isIdle()) {
+        requests.watched().forEach(watch -> refresh(watch.queue()));
+        if (requests.demands().tick() && refreshing.isEmpty()) {
+            sendHealthCheck(); // even if other requests succeed, because a load balancer may send those to other nodes
+        } else if (clock.nanoTime() - healthWantedUntil < 0
+                || !requests.outcomeWaits().isIdle()) {
             checkHealth();
         }
     }
@@ -238,7 +236,14 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private void checkHealth() {
         long now = clock.nanoTime();
         boolean known = servers.lastError().isEmpty() && now - servers.respondedAt() < MIN_HEALTH_CHECK_INTERVAL_NANOS;
-        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS && !checkingHealth.getAndSet(true)) {
+        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS) {
+            sendHealthCheck();
+        }
+    }
+
+    private void sendHealthCheck() {
+        if (!checkingHealth.getAndSet(true)) {
+            long now = clock.nanoTime();
             healthCheckedAt = now;
             var unused = requestStats(null, now + deadline.toNanos())
                     .whenComplete((done, failure) -> checkingHealth.set(false));
@@ -309,9 +314,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private void enqueue(CommandCall call) {
         RequestSender sender = requests.commands();
         if (calls.admit(call)) {
-            if (!sender.add(call)) {
-                call.reject(lifecycle.isStopped() ? closedException() : recoveryException());
-            }
+            joinedAcks.submit(call, call.command);
         } else if (call.command.unwrap() instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
             // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
             // this thread's sends too.
@@ -319,9 +322,21 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         }
     }
 
+    private void send(List<CommandCall> together) {
+        RequestSender sender = requests.commands();
+        if (!(together.size() == 1 ? sender.add(together.get(0)) : sender.addTogether(together))) {
+            together.forEach(call -> call.reject(lifecycle.isStopped() ? closedException() : recoveryException()));
+        }
+    }
+
+    @Override
+    public void joinAcks(Runnable submissions) {
+        joinedAcks.during(submissions);
+    }
+
     @Override
     public boolean hasPendingCallsOnThisThread() {
-        return requests.commands().hasPendingCallsOnThisThread();
+        return joinedAcks.holdsAny() || requests.commands().hasPendingCallsOnThisThread();
     }
 
     @Override
@@ -624,15 +639,51 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
 
     @Override
     public void watchQueue(String queue, boolean leases) {
-        if (!leases || !requests.waitingLeases().isPolling(queue)) {
+        boolean knowsLevel = levelKnown;
+        if (knowsLevel && !holdsDemands()) {
             requests.watcher().watch(queue, leases);
+            return;
         }
+        var watch = new ClientRequest.Watch(queue, leases);
+        Requests own = requests;
+        if (!lifecycle.isStopped() && own.watched().add(watch)) {
+            // The first stats reveal how the cluster can wait.
+
+            CompletableFuture<?> ended = !knowsLevel
+                    ? requestStats(queue, clock.nanoTime() + deadline.toNanos())
+                    : own.demands().watch(watch);
+            var unused = ended.whenComplete((done, failure) -> {
+                own.watched().remove(watch);
+                // A refusal of the stats names the wrong role.
+                onWatchEnded(queue, !knowsLevel && levelKnown ? null : failure);
+            });
+        }
+    }
+
+    private boolean holdsDemands() {
+        return supports(Feature.DEMANDS) && servers.protocol().leasesOnArrival() && !lifecycle.isStopped();
+    }
+
+    private void onWatchEnded(String queue, @Nullable Throwable failure) {
+        if (failure == null) {
+            queues.notifyListeners(queue);
+        } else if (failure instanceof NotAllowedException denied) {
+            rejectionListeners.forEach(each -> each.accept(
+                    queue, () -> new NotAllowedException(denied.errorCause(), String.valueOf(denied.getMessage()))));
+        } else {
+            var unused = timer.schedule(() -> queues.notifyListeners(queue), WATCH_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    @Override
+    public boolean isDistant() {
+        return servers.roundTrips.isDistant();
     }
 
     @Override
     public @Nullable CompletableFuture<Result> leaseOnArrival(
             DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
-        return requests.waitingLeases().start(lease, maxWaitNanos, onLeased, late);
+        return holdsDemands() ? requests.demands().lease(lease, maxWaitNanos, onLeased, late) : null;
     }
 
     @Override

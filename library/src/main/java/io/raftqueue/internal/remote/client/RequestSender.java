@@ -129,6 +129,25 @@ final class RequestSender {
         return true;
     }
 
+    /** Like {@link #add}, for a worker's acks and its next lease. No request can leave between them. */
+    boolean addTogether(List<CommandCall> calls) {
+        lock.lock();
+        try {
+            if (isStopped()) {
+                return false;
+            }
+            long now = clock.nanoTime();
+            for (CommandCall call : calls) {
+                call.enqueue();
+                order.assign(call, now).onHandlerReturned(call, now);
+            }
+            wakeAll(now);
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     boolean isIdle() {
         lock.lock();
         try {

@@ -193,7 +193,7 @@ final class Server implements AutoCloseable {
         }
         return receive(
                 exchange,
-                request.waitMillis() > 0,
+                request.waitMillis() > 0 || request instanceof ClientRequest.AwaitDemand,
                 http.body().length,
                 clock.nanoTime(),
                 () -> connections.send(

@@ -143,7 +143,7 @@ final class Servers implements AutoCloseable {
      */
     private boolean mayHaveBeenRepeated(ClientRequest request, AttemptFailure failure) {
         return (failure.kind == AttemptFailure.Kind.REJECTED || failure.kind == AttemptFailure.Kind.REDIRECT)
-                && (request instanceof ClientRequest.Apply || request instanceof ClientRequest.AwaitLease)
+                && (request instanceof ClientRequest.Apply || request instanceof ClientRequest.AwaitDemand)
                 && isProxied();
     }
 
@@ -161,6 +161,11 @@ final class Servers implements AutoCloseable {
         if (exchange.epoch != null && exchange.epoch.number() == epoch.number() && server.acceptsWritesByCallers()) {
             server.write(connection, request, epoch.cluster(), INITIAL_TIMEOUT_MILLIS);
         }
+    }
+
+    /** See {@link ConnectionPool#rotate}. */
+    void rotateConnections(int index) {
+        servers.get(index).connections.rotate();
     }
 
     boolean canResolve() {

@@ -6,7 +6,8 @@
  *   <li>Commands: {@code CallOrder} assigns each {@code CommandCall} to a {@code Lane}, which batches calls into
  *       {@code LaneRequest}s and numbers them with its {@code LaneSession}. {@code RequestSender} has the lock and the
  *       threads, and retries.
- *   <li>Waiting: {@code WaitingLeases} leases inside a long poll, and {@code QueueWatcher} waits for many queues at once.
+ *   <li>Waiting: {@code Demands} decides which long polls carry what the client can take from each queue, and
+ *       {@code DemandPolls} sends them. {@code QueueWatcher} is the fallback for clusters before 0.6.0.
  *       {@code OutcomePolls} looks up, or waits for, the outcomes of many messages at once.
  *   <li>Reads: {@code ReadBarrierBatcher}, {@code QueueStatsCache} and {@code BodyCache}.
  *   <li>Transport: {@code Servers} fails over between each {@code Server}, and follows the leader.
@@ -24,6 +25,8 @@
  *       {@code ClientFaultToleranceTest}, {@code ClientHistoryTest}.
  *   <li>Dependent calls stay in order, and independent ones do not wait for each other: {@code ClientLanesTest}.
  *   <li>No call depends on cached state, or carries ids into a new cluster: {@code ClientOperationsTest}.
+ *   <li>A ready message reaches a free handler within a fixed number of round trips, whatever the number of queues:
+ *       {@code DemandSimulationTest}, {@code ManyListenersTest}.
  *   <li>A client behaves like a member: {@code LeasesTest}, {@code WorkerTest}, {@code ClientWaitingTest}.
  * </ul>
  */

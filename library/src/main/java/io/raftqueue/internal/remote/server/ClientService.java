@@ -53,6 +53,7 @@ public final class ClientService implements ClientEndpoint {
     private final WaitingClients waiting;
     private final ClientWrites writes;
     private final LongPolls longPolls;
+    private final DemandTables demands;
     private final OutcomeRequests outcomes;
 
     /**
@@ -74,6 +75,7 @@ public final class ClientService implements ClientEndpoint {
         this.waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
+        this.demands = new DemandTables(backend, options, responses, waiting, writes, timer);
         this.outcomes = new OutcomeRequests(
                 backend, member, responses, timer, readers, backend.heap().share());
     }
@@ -91,6 +93,11 @@ public final class ClientService implements ClientEndpoint {
     /** Returns the number of waits of Java clients for a message of the queue. */
     public int waitingClients(String queue) {
         return waiting.count(queue);
+    }
+
+    /** Releases the heap of the demands that clients have left behind. */
+    public void close() {
+        demands.close();
     }
 
     /** Returns the deadline for a call to the backend that starts now. */
@@ -150,6 +157,11 @@ public final class ClientService implements ClientEndpoint {
             ClientRequest request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
         if (request instanceof ClientRequest.Apply apply) {
             return writes.apply(apply, permissions);
+        } else if (request instanceof ClientRequest.AwaitDemand poll) {
+            return demands.await(poll, permissions, endWait);
+        } else if (request instanceof ClientRequest.RevokePolls revoke) {
+            demands.drop(revoke.client());
+            return writes.revoke(revoke, permissions);
         } else if (request instanceof ClientRequest.AwaitLease lease) {
             return longPolls.awaitLease(lease, permissions, endWait);
         } else if (request instanceof ClientRequest.Await await) {

@@ -5,8 +5,10 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
@@ -18,14 +20,13 @@ import io.raftqueue.internal.replica.ClusterMember;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Submits the commands of clients. Each is tagged with the client's session, request number and position, so that the
@@ -69,7 +70,7 @@ final class ClientWrites {
         List<Command> commands = request.batch().commands();
         List<Command> allowed = new ArrayList<>(commands.size() + 2);
         Map<Integer, RuntimeException> refused = new HashMap<>();
-        Set<String> sentTo = new LinkedHashSet<>();
+        Map<String, Long> sentTo = new LinkedHashMap<>();
         Set<String> acknowledged = new LinkedHashSet<>();
         for (int i = 0; i < commands.size(); i++) {
             Command command = commands.get(i);
@@ -83,7 +84,9 @@ final class ClientWrites {
                         request.firstPosition() + i,
                         supported(permitted)));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
-                    sentTo.add(command.queue());
+                    if (waiting.waitsFor(command.queue())) {
+                        sentTo.merge(command.queue(), (long) CommandCodec.encodedSize(command), Long::sum);
+                    }
                 } else if (command.unwrap() instanceof DeliveryCommand.Ack) {
                     acknowledged.add(command.queue());
                 } else if (CommandChecks.maxFetchMessages(command) > 0) {
@@ -117,46 +120,104 @@ final class ClientWrites {
     /**
      * Submits the commands, followed by the leases of clients that wait for these queues, so that a message reaches its
      * handler after one commit instead of two. Returns the results of the commands first.
+     *
+     * @param sentTo the bytes that the commands send to each queue
      */
     private List<CompletableFuture<Result>> submitWithLeases(
-            List<Command> commands, Set<String> sentTo, Set<String> acknowledged) {
-        int next = commands.size();
+            List<Command> commands, Map<String, Long> sentTo, Set<String> acknowledged) {
         List<Turn> turns = new ArrayList<>(1);
-        sentTo.forEach(queue -> waiting.startTurnEarly(queue, false, turns));
+        sentTo.keySet().forEach(queue -> waiting.startTurnEarly(queue, false, turns));
         acknowledged.forEach(queue -> waiting.startTurnEarly(queue, true, turns));
-        turns.forEach(turn -> commands.addAll(leaseCommands(Objects.requireNonNull(turn.lease))));
+        if (turns.isEmpty()) {
+            return submit(commands);
+        }
+        Map<WaitingClients.Recipient, List<Turn>> byRecipient = new LinkedHashMap<>();
+        for (Turn turn : turns) {
+            turn.incomingBytes = sentTo.getOrDefault(turn.queue, 0L);
+            byRecipient
+                    .computeIfAbsent(turn.waiter.recipient, recipient -> new ArrayList<>())
+                    .add(turn);
+        }
+        List<PendingLeases> polls = new ArrayList<>(byRecipient.size());
+        byRecipient.forEach((recipient, own) -> {
+            PendingLeases leases = recipient.onEarlyTurns(own);
+            if (leases != null) {
+                polls.add(leases);
+            }
+        });
+        return submitBehind(commands, polls);
+    }
+
+    /** Submits the leases of a long poll whose queues have messages. */
+    void lease(PendingLeases leases) {
+        submitBehind(new ArrayList<>(), List.of(leases));
+    }
+
+    private List<CompletableFuture<Result>> submitBehind(List<Command> commands, List<PendingLeases> polls) {
+        int next = commands.size();
+        for (PendingLeases pending : polls) {
+            ClientRequest.PollId poll = pending.poll();
+            // The session is opened only now, so that idle clients hold none.
+            commands.add(noOp(poll.session(), 1, 0, pending.leases().get(0).queue()));
+            for (int i = 0; i < pending.leases().size(); i++) {
+                commands.add(new ClientCommand(
+                        poll.session(),
+                        poll.request(),
+                        i,
+                        supported(pending.leases().get(i))));
+            }
+        }
         long now = backend.clock().nanoTime();
         List<CompletableFuture<Result>> results = submit(commands);
-        for (Turn turn : turns) {
-            next += 2;
-            turn.submission = new Submission(results.get(next - 1), now);
-            turn.waiter.woken.complete(turn);
+        for (PendingLeases pending : polls) {
+            int first = next + 1;
+            next = first + pending.leases().size();
+            pending.onSubmitted().accept(new Submission(results.subList(first, next), now));
         }
         return results;
     }
 
-    /**
-     * Applies the lease of a client whose turn has come, and ends the turn.
-     *
-     * @param arrivedAt the time at which the request arrived
-     */
-    CompletableFuture<ProtocolResponse> lease(Turn turn, ClientRequest.AwaitLease request, long arrivedAt) {
-        Submission submission = turn.submission;
-        if (submission == null) {
-            long now = backend.clock().nanoTime();
-            submission = new Submission(submit(leaseCommands(request)).get(1), now);
+    /** Applies no-ops at all positions of the polls. A position that has leased returns its cached result instead. */
+    CompletableFuture<ProtocolResponse> revoke(ClientRequest.RevokePolls request, ClientPermissions permissions) {
+        String queue = request.queues().stream()
+                .filter(name -> permissions.allows(ClientRole.RECEIVE, name))
+                .findFirst()
+                .orElse(request.queues().get(0));
+        CommandChecks.check(permissions, ClientRole.RECEIVE, queue);
+        List<Command> noOps = new ArrayList<>();
+        for (ClientRequest.PollId poll : request.polls()) {
+            noOps.add(noOp(poll.session(), 1, 0, queue));
+            for (int position = 0; position < ClientRequest.AwaitDemand.MAX_LEASES; position++) {
+                noOps.add(noOp(poll.session(), poll.request(), position, queue));
+            }
         }
-        var unused = submission.result().whenComplete((leased, failure) -> waiting.end(turn));
-        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(submission.submittedAt() - arrivedAt);
-        return responses.applied(
-                List.of(turn.queue), List.of(submission.result()), i -> true, Math.max(0, waitedMillis));
+        List<CompletableFuture<Result>> results = submit(noOps);
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(applied ->
+                        release(results.stream().map(CompletableFuture::join).toList(), permissions));
     }
 
-    /** The session is opened only now, so that idle clients hold none. */
-    private List<Command> leaseCommands(ClientRequest.AwaitLease request) {
-        return List.of(
-                noOp(request.session(), 1, 0, request.lease().queue()),
-                new ClientCommand(request.session(), request.request(), 0, supported(request.lease())));
+    private CompletableFuture<ProtocolResponse> release(List<Result> results, ClientPermissions permissions) {
+        Map<Long, List<Result>> byQueueUid = new HashMap<>();
+        for (Result result : results) {
+            if (result.parts().get(0) instanceof Result.Leased leased && leased.count() > 0) {
+                byQueueUid
+                        .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
+                        .addAll(result.parts());
+            }
+        }
+        var unread = new FetchedBodies(backend, false);
+        List<String> queues = new ArrayList<>();
+        if (!byQueueUid.isEmpty()) {
+            for (ReplicatedQueueStats stats : backend.allQueueStats()) {
+                List<Result> parts = byQueueUid.get(stats.uid());
+                if (parts != null && permissions.allows(ClientRole.RECEIVE, stats.name())) {
+                    unread.release(stats.name(), parts, 0, 0);
+                    queues.add(stats.name());
+                }
+            }
+        }
+        return unread.released().thenApply(released -> responses.stats(queues, Map.of()));
     }
 
     /** Takes and leases must fit into memory, and keep working during a rolling upgrade. */

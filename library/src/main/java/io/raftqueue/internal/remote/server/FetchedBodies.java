@@ -99,6 +99,13 @@ final class FetchedBodies {
         if (message > 0) {
             kept.add(split.slice(0, message));
         }
+        release(queue, parts, part, message);
+        return Result.Runs.of(kept);
+    }
+
+    /** Releases leased messages of one queue, from a message of one of the parts on. */
+    void release(String queue, List<Result> parts, int part, int message) {
+        long queueUid = ((Result.Leased) parts.get(part)).queueUid();
         List<DeliveryCommand.Delivery> excess = new ArrayList<>();
         for (int i = part; i < parts.size(); i++) {
             Result.Leased leased = (Result.Leased) parts.get(i);
@@ -108,10 +115,8 @@ final class FetchedBodies {
         }
         for (int from = 0; from < excess.size(); from += DeliveryCommand.MAX_DELIVERIES) {
             var some = excess.subList(from, Math.min(excess.size(), from + DeliveryCommand.MAX_DELIVERIES));
-            var release =
-                    new DeliveryCommand.Nack(queue, split.queueUid(), some, DeliveryCommand.NackType.RELEASE, -1, null);
+            var release = new DeliveryCommand.Nack(queue, queueUid, some, DeliveryCommand.NackType.RELEASE, -1, null);
             releases.add(backend.submit(release, ClientService.deadline(backend)));
         }
-        return Result.Runs.of(kept);
     }
 }

@@ -14,6 +14,7 @@ import io.raftqueue.internal.remote.server.WaitingClients.Waiter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -22,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the requests of clients that wait for messages. Thread-safe and non-blocking. */
+/** Holds the requests with which clients before 0.6.0 wait for messages. Thread-safe and non-blocking. */
 final class LongPolls {
     static final long MAX_WAIT_MILLIS = 60_000;
 
@@ -30,7 +31,7 @@ final class LongPolls {
      * A member that is cut off from the leader would keep a client waiting while others have messages, so it confirms
      * its connection with a read barrier. The delay saves that cost on busy queues.
      */
-    private static final long BARRIER_DELAY_MILLIS = 100;
+    static final long BARRIER_DELAY_MILLIS = 100;
 
     private final QueueBackend backend;
     private final NodeOptions options;
@@ -72,7 +73,7 @@ final class LongPolls {
         }
         // A client of version 1 learns from the stats which queue its wait was for.
         List<String> onTimeout = queues.size() == 1 ? List.of(queues.get(0).queue()) : List.of();
-        return new Wait(new Waiter(queues, null), request.millis(), endWait)
+        return new Wait(queues, null, request.millis(), endWait)
                 .start()
                 .thenApply(turn -> responses.stats(turn == null ? onTimeout : List.of(turn.queue), Map.of()));
     }
@@ -81,28 +82,61 @@ final class LongPolls {
     CompletableFuture<ProtocolResponse> awaitLease(
             ClientRequest.AwaitLease request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
         CommandChecks.check(request.lease(), permissions, options);
-        long arrivedAt = backend.clock().nanoTime();
         String queue = request.lease().queue();
-        return new Wait(new Waiter(List.of(new ClientRequest.Watch(queue, true)), request), request.millis(), endWait)
-                .start()
-                .thenCompose(turn -> turn == null || turn.lease == null
-                        ? CompletableFuture.completedFuture(responses.stats(List.of(queue), Map.of()))
-                        : writes.lease(turn, request, arrivedAt));
+        var wait = new Wait(List.of(new ClientRequest.Watch(queue, true)), request, request.millis(), endWait);
+        return wait.start().thenCompose(turn -> {
+            Submission leased = wait.submission;
+            return leased == null
+                    ? CompletableFuture.completedFuture(responses.stats(List.of(queue), Map.of()))
+                    : responses.applied(
+                            List.of(queue), leased.results(), i -> true, leased.waitedMillis(wait.arrivedAt));
+        });
     }
 
     /** One wait. It ends with a turn, a timeout or a failure; {@link WaitingClients#leave} decides which. */
-    private final class Wait {
+    private final class Wait implements WaitingClients.Recipient {
+        private final long arrivedAt = backend.clock().nanoTime();
+        private final ClientRequest.@Nullable AwaitLease request;
+        private volatile @Nullable Submission submission;
         private final Waiter waiter;
         private final long deadline;
         private final CompletableFuture<@Nullable Turn> outcome = new CompletableFuture<>();
         private final AtomicReference<@Nullable Future<?>> nextStep = new AtomicReference<>();
 
-        Wait(Waiter waiter, long millis, CompletableFuture<Void> endWait) {
-            this.waiter = waiter;
+        Wait(
+                List<ClientRequest.Watch> queues,
+                ClientRequest.@Nullable AwaitLease request,
+                long millis,
+                CompletableFuture<Void> endWait) {
+            this.request = request;
+            this.waiter = new Waiter(this, 0, queues, request == null ? null : request.lease());
             this.deadline =
                     backend.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_WAIT_MILLIS));
             var unused = endWait.thenRun(() -> fail(new CancellationException()));
-            var unusedToo = waiter.woken.thenAccept(outcome::complete);
+        }
+
+        @Override
+        public void onTurn(Turn turn) {
+            if (turn.lease == null) {
+                outcome.complete(turn);
+            } else {
+                writes.lease(leaseFor(turn));
+            }
+        }
+
+        @Override
+        public PendingLeases onEarlyTurns(List<Turn> turns) {
+            return leaseFor(turns.get(0));
+        }
+
+        private PendingLeases leaseFor(Turn turn) {
+            ClientRequest.AwaitLease own = Objects.requireNonNull(request);
+            return new PendingLeases(
+                    new ClientRequest.PollId(own.session(), own.request()), List.of(own.lease()), submitted -> {
+                        var unused = submitted.results().get(0).whenComplete((leased, failure) -> waiting.end(turn));
+                        submission = submitted;
+                        outcome.complete(turn);
+                    });
         }
 
         /** Completes with null on timeout. */

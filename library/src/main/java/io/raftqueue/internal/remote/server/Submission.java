@@ -1,11 +1,18 @@
 package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.internal.command.Result;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
- * A command that a node has submitted for a client.
+ * The leases that a node has submitted for a long poll.
  *
- * @param submittedAt a time from before it was submitted
+ * @param submittedAt a time from before they were submitted
  */
-record Submission(CompletableFuture<Result> result, long submittedAt) {}
+record Submission(List<CompletableFuture<Result>> results, long submittedAt) {
+    /** See {@link io.raftqueue.internal.remote.ProtocolResponse#waitedMillis}. */
+    long waitedMillis(long arrivedAt) {
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(submittedAt - arrivedAt));
+    }
+}

@@ -2,9 +2,9 @@ package io.raftqueue.internal.remote.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,7 +12,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -27,20 +26,34 @@ final class WaitingClients {
     /** How long a client that was only signalled has to fetch. */
     private static final long SIGNAL_TURN_MILLIS = 10;
 
-    /** One waiting request. */
+    /** Serves the turns of waiters. It is called without the lock of {@link WaitingClients}. */
+    interface Recipient {
+        /** Called for a turn whose queue has messages. */
+        void onTurn(Turn turn);
+
+        /** Returns the leases for turns that were started early, which the caller must submit; null if there are none. */
+        @Nullable
+        PendingLeases onEarlyTurns(List<Turn> turns);
+    }
+
+    /** One demand, or one waiting request of a client before 0.6.0. It gets one turn, unless {@link #leave} succeeds first. */
     static final class Waiter {
+        final Recipient recipient;
+
+        /** Tells the waiters of one recipient apart. */
+        final long id;
+
         private final List<Watch> queues;
 
         /** The lease to apply for it, or null if it only wants a signal. */
-        final @Nullable AwaitLease lease;
-
-        /** Completes with its turn, unless {@link #leave} succeeds first. */
-        final CompletableFuture<Turn> woken = new CompletableFuture<>();
+        private final @Nullable Lease lease;
 
         /** Accessed under the lock of {@link WaitingClients}. */
         private boolean done;
 
-        Waiter(List<Watch> queues, @Nullable AwaitLease lease) {
+        Waiter(Recipient recipient, long id, List<Watch> queues, @Nullable Lease lease) {
+            this.recipient = recipient;
+            this.id = id;
             this.queues = queues;
             this.lease = lease;
         }
@@ -52,20 +65,19 @@ final class WaitingClients {
         final String queue;
 
         /** The lease to apply now, after which {@link #end} must be called; null if the client is only signalled. */
-        final @Nullable AwaitLease lease;
+        final @Nullable Lease lease;
 
-        /** Set if the lease has already been submitted, behind a send or an ack. */
-        @Nullable
-        Submission submission;
+        /** For a turn that was started early, the size of the sends that precede its lease. */
+        long incomingBytes;
 
-        private Turn(Waiter waiter, String queue, @Nullable AwaitLease lease) {
+        private Turn(Waiter waiter, String queue, @Nullable Lease lease) {
             this.waiter = waiter;
             this.queue = queue;
             this.lease = lease;
         }
 
         private long messages() {
-            return lease == null ? 1 : lease.lease().max();
+            return lease == null ? 1 : lease.max();
         }
     }
 
@@ -134,7 +146,7 @@ final class WaitingClients {
      * can be in the same log entry. Does nothing unless that waiter wants a lease.
      *
      * @param afterAck whether the command is an ack, which may unblock a group; otherwise it is a send
-     * @param started receives the turn. The caller completes {@link Waiter#woken}
+     * @param started receives the turn. The caller passes it to {@link Recipient#onEarlyTurns}
      */
     void startTurnEarly(String queue, boolean afterAck, List<Turn> started) {
         ReplicatedQueueStats stats = waitQueues.containsKey(queue) ? backend.queueStats(queue) : null;
@@ -154,8 +166,7 @@ final class WaitingClients {
             }
             Waiter first = waitQueue.waiting.keySet().iterator().next();
             // Most acks of a run leave its group blocked.
-            if (first.lease != null
-                    && !(afterAck && first.lease.lease().pipelining().isEnabled())) {
+            if (first.lease != null && !(afterAck && first.lease.pipelining().isEnabled())) {
                 started.add(startTurn(new Turn(first, queue, first.lease), waitQueue));
             }
         }
@@ -181,6 +192,11 @@ final class WaitingClients {
             }
         }
         announce(started);
+    }
+
+    /** Ends a turn when its client has had the time to fetch. */
+    void endAfterSignal(Turn turn) {
+        var unused = timer.schedule(() -> end(turn), SIGNAL_TURN_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Called when a client's own take or lease has been applied. Ends the oldest turn of a signalled client. */
@@ -247,9 +263,9 @@ final class WaitingClients {
     private void announce(List<Turn> started) {
         for (Turn turn : started) {
             if (turn.lease == null) {
-                var unused = timer.schedule(() -> end(turn), SIGNAL_TURN_MILLIS, TimeUnit.MILLISECONDS);
+                endAfterSignal(turn);
             }
-            turn.waiter.woken.complete(turn);
+            turn.waiter.recipient.onTurn(turn);
         }
     }
 }

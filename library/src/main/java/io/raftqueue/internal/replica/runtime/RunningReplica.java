@@ -12,6 +12,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.HeaderSizes;
+import io.raftqueue.internal.backend.JoinedAcks;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
@@ -89,6 +90,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final ScheduledExecutorService deadlines;
 
     private final Clock clock;
+    private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(this::enqueue);
     private final HeapBudget heap;
     private final Supervisor supervisor;
     private volatile Future<?> deadlineTicks;
@@ -239,7 +241,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         Growth growth = Growth.of(command, core::queueStats);
         Submission call = submission(command, growth, late, deadlineNanos);
         if (admit(call, core.rejection(true))) {
-            stack.raft.submit(() -> core.submit(call), () -> onDropped(call), 1);
+            joinedAcks.submit(call, command);
         }
         return call.caller;
     }
@@ -268,9 +270,17 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
             admitted.forEach(this::onDropped);
             throw e;
         }
-        stack.raft.submit(
-                () -> admitted.forEach(core::submit), () -> admitted.forEach(this::onDropped), admitted.size());
+        enqueue(admitted);
         return results;
+    }
+
+    private void enqueue(List<Submission> calls) {
+        stack.raft.submit(() -> calls.forEach(core::submit), () -> calls.forEach(this::onDropped), calls.size());
+    }
+
+    @Override
+    public void joinAcks(Runnable submissions) {
+        joinedAcks.during(submissions);
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.ClientCommand;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
@@ -445,5 +446,24 @@ class LaneTest extends LaneFixture {
         assertThat(start(send("q"), cancel, send("q")).calls).hasSize(1);
         assertThat((Object) lane.pollUnsupported(order)).isSameAs(cancel);
         assertThat((Object) lane.pollUnsupported(order)).isNull();
+    }
+
+    @Test
+    void handlersThatMissTheLingerWaitNeitherForItNorForTheRequestInFlight() {
+        openSession(lane);
+        servers.roundTrips.add(5 * MILLISECOND);
+        LaneRequest first = start(ack("a"));
+        CommandCall lease = call(new DeliveryCommand.Lease("b", 1, 0, 0, 7), 0);
+        lane.add(lease);
+        long late = now + 3 * MILLISECOND;
+
+        lane.onHandlerReturned(lease, now + 2 * MILLISECOND);
+        assertThat(lane.nanosUntilReady(order, false, late)).isEqualTo(Lane.NEVER);
+        lane.onHandlerReturned(lease, late);
+        assertThat(lane.nanosUntilReady(order, false, late)).isZero();
+
+        lane.resolve(first, false);
+        lane.end(first, 1, 5 * MILLISECOND, late);
+        assertThat(lane.nanosUntilReady(order, false, late)).isZero();
     }
 }

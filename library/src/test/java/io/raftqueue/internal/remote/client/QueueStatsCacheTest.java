@@ -62,7 +62,8 @@ class QueueStatsCacheTest {
     void arrivalIsAcceptedFromAnEarlierRequest() {
         cache.update(reply(Collections.singletonMap("q", null), 5));
 
-        assertThat(cache.acceptArrivals(reply(Map.of("q", one), 4))).containsExactly("q");
+        cache.acceptArrivals(reply(Map.of("q", one), 4));
+
         assertThat(cache.all()).containsExactly(one);
     }
 

@@ -7,10 +7,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
-import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeKind;
@@ -22,36 +20,24 @@ import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.remote.ClientFailure.Kind;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientRequest.Await;
-import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
-import io.raftqueue.internal.remote.ClientRequest.Fence;
 import io.raftqueue.internal.remote.ClientRequest.GetOutcomes;
 import io.raftqueue.internal.remote.ClientRequest.GetStats;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How a client shares requests between the reads and waits of its callers, and what a lost response means for them. */
 class ReadsAndWaitsTest extends ScriptedClientFixture {
-    private static final Result LEASED = new Result.Leased(3, 7, 1, 3, 7, 1, 9, 1_000);
-
-    private final CompletableFuture<Long> leasedAt = new CompletableFuture<>();
-
-    private CompletableFuture<Result> awaitLease(String queue, Duration wait) {
-        return client.leaseOnArrival(
-                new DeliveryCommand.Lease(queue, 1, 0, 0, 7), wait.toNanos(), leasedAt::complete, late::complete);
-    }
-
-    private CompletableFuture<Result> awaitLease(String queue) {
-        return awaitLease(queue, Duration.ofHours(1));
+    private void contactReleasedCluster() throws Exception {
+        first.level = 9;
+        contact();
     }
 
     private static Result outcomes(StoredOutcome... outcomes) {
@@ -126,71 +112,8 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
     }
 
     @Test
-    void leaseBeginsWhenTheServerStoppedWaitingAndTheNextPollHasANewNumber() throws Exception {
-        long start = clock.nanoTime();
-        var leased = awaitLease("q");
-        var poll = first.next(AwaitLease.class);
-        clock.advance(ofMillis(900));
-        first.waitedMillis = 700;
-        poll.respond(LEASED);
-
-        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
-        assertThat(Duration.ofNanos(leasedAt.get() - start)).hasMillis(700);
-        awaitLease("q");
-        AwaitLease next = first.next(AwaitLease.class).request;
-        assertThat(next.session()).isEqualTo(poll.request.session());
-        assertThat(next.request()).isEqualTo(poll.request.request() + 1);
-    }
-
-    @Test
-    void recoveredLeaseBeginsWithItsPoll() throws Exception {
-        long start = clock.nanoTime();
-        var leased = awaitLease("q");
-        var poll = first.next(AwaitLease.class);
-        clock.advance(ofMillis(900));
-        poll.lose();
-        var fence = second.next(Fence.class);
-        fence.respond(LEASED);
-
-        assertThat(fence.request)
-                .isEqualTo(new Fence(poll.request.session(), poll.request.request(), ClientRole.RECEIVE, "q"));
-        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
-        assertThat(leasedAt.get()).isEqualTo(start);
-    }
-
-    @Test
-    void cancelledPollHandsOverWhatItLeased() throws Exception {
-        var leased = awaitLease("q");
-        first.next(AwaitLease.class);
-        leased.cancel(false);
-        first.next(Fence.class).respond(LEASED);
-
-        assertThat(late.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
-    }
-
-    @Test
-    void pollThatIsRejectedBehindAProxyGetsTheLeaseOfAnotherCopy() throws Exception {
-        first.proxied = true;
-        var leased = awaitLease("q");
-        first.next(AwaitLease.class).reject(0, Kind.OVERLOADED);
-        first.next(Fence.class).respond(LEASED);
-
-        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
-    }
-
-    @Test
-    void pollsAreFewAndEndBeforeTheirCallers() throws Exception {
-        assertThat(awaitLease("a", ofMillis(999))).isNull();
-        awaitLease("a", ofSeconds(3));
-        assertThat(first.next(AwaitLease.class).request.millis()).isEqualTo(2_500);
-
-        assertThat(Stream.of("a", "b", "c", "d", "e").filter(queue -> awaitLease(queue) != null))
-                .containsExactly("b", "c", "d");
-        assertThat(first.next(AwaitLease.class).request.millis()).isEqualTo(8_000);
-    }
-
-    @Test
     void failedReadEndsTheLongPollsOfItsServer() throws Exception {
+        contactReleasedCluster();
         client.watchQueue("q", false);
         first.next(Await.class);
         var read = client.readBarrier(deadline);
@@ -203,6 +126,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
 
     @Test
     void furtherQueuesShareAPollThatOutlivesARejection() throws Exception {
+        contactReleasedCluster();
         var rejected = new CompletableFuture<String>();
         var notified = new CompletableFuture<String>();
         client.onRejection((queue, reason) -> rejected.complete(queue));
@@ -225,6 +149,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
 
     @Test
     void queueOfAFailedPollIsCheckedAgainAfterASecond() throws Exception {
+        contactReleasedCluster();
         var notified = new CompletableFuture<String>();
         client.onArrival(notified::complete);
         client.watchQueue("q", false);
@@ -275,29 +200,6 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         assertThat(first.next(GetStats.class).request.queues()).isEmpty();
     }
 
-    @Test
-    void waitingLeaseIsAccompaniedByProbes() throws Exception {
-        awaitLease("q");
-        first.next(AwaitLease.class);
-        clock.advance(ofSeconds(2));
-
-        assertThat(first.next(GetStats.class).request.queues()).containsExactly("q");
-    }
-
-    @Test
-    void fetchedBodyIsHeldUntilItIsReleased() throws Exception {
-        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
-        var leased = awaitLease("q");
-        first.next(AwaitLease.class)
-                .respond(Map.of(), List.of(new ProtocolResponse.Body(3, 7, MessageCodec.encode(body))), LEASED);
-        leased.get();
-
-        assertThat(client.cachedBody(3, 7)).isEqualTo(body);
-        assertThat(client.cachedBody(4, 7)).isNull();
-        client.releaseBodies(new Result.Taken(3, 7, 1));
-        assertThat(client.cachedBody(3, 7)).isNull();
-    }
-
     /** Starts as many waits as get a poll of their own, and returns the last poll. */
     private ScriptedServer.Received<GetOutcomes> occupyOutcomePolls() throws InterruptedException {
         ScriptedServer.Received<GetOutcomes> last = null;
@@ -335,6 +237,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
 
     @Test
     void watchedQueuesAreSplitAtTheLimitOfARequest() throws Exception {
+        contactReleasedCluster();
         for (int i = 0; i < 3 + ClientRequest.MAX_QUEUES + 2; i++) {
             client.watchQueue("q" + i, false);
             if (i < 3) {
@@ -344,16 +247,6 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         first.next(Await.class).reject(1, Kind.NOT_ALLOWED);
 
         assertThat(first.next(Await.class).request.queues()).hasSize(ClientRequest.MAX_QUEUES);
-    }
-
-    @Test
-    void cancelledPollWhoseFenceIsRejectedReportsThatNoResultWillCome() throws Exception {
-        var leased = awaitLease("q");
-        first.next(AwaitLease.class);
-        leased.cancel(false);
-        first.next(Fence.class).reject(0, Kind.NOT_ALLOWED);
-
-        assertThat(late.get()).isNull();
     }
 
     @Test

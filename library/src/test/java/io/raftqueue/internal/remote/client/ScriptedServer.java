@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.DemandReport;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.simulation.StubServer;
@@ -46,6 +47,12 @@ final class ScriptedServer implements AutoCloseable {
         void respond(Map<Integer, ClientFailure> failures, List<ProtocolResponse.Body> bodies, Result... results) {
             var built = new ProtocolResponse(
                     level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), failures, bodies, listing);
+            status(200, new String(built.encode(envelope.version()), ISO_8859_1));
+        }
+
+        void report(DemandReport report, List<ProtocolResponse.Body> bodies, Result... results) {
+            var built = new ProtocolResponse(
+                    level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), Map.of(), bodies, null, report);
             status(200, new String(built.encode(envelope.version()), ISO_8859_1));
         }
 

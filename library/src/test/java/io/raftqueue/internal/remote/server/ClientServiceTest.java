@@ -38,6 +38,7 @@ import io.raftqueue.internal.remote.ClientRequest.GetStats;
 import io.raftqueue.internal.remote.ClientRequest.Resolve;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.time.ManualClock;
@@ -174,6 +175,9 @@ class ClientServiceTest {
                 Arguments.of(new Fence(2, 1, ClientRole.SEND, "q"), send),
                 Arguments.of(new Resolve(2, 1, List.of(new Resolve.Position(0, ClientRole.RECEIVE, "q"))), receive),
                 Arguments.of(AWAIT, receive),
+                Arguments.of(
+                        new ClientRequest.RevokePolls(1, List.of(new ClientRequest.PollId(4, 2)), List.of("q")),
+                        receive),
                 Arguments.of(awaitLease(3), receive),
                 Arguments.of(BROWSE, browse),
                 Arguments.of(SELECT, browse),
@@ -191,6 +195,7 @@ class ClientServiceTest {
         assertThat(roles().<Class<?>>map(row -> row.get()[0].getClass()))
                 .containsAll(Stream.of(ClientRequest.class.getPermittedSubclasses())
                         .filter(kind -> kind != ClientRequest.GetAllStats.class)
+                        .filter(kind -> kind != ClientRequest.AwaitDemand.class)
                         .toList());
     }
 
@@ -210,6 +215,30 @@ class ClientServiceTest {
         assertRejected(request, Kind.WRONG_CLUSTER);
         replica.leaderless(true);
         assertRejected(request, Kind.UNAVAILABLE);
+    }
+
+    @Test
+    void eachDemandNeedsItsRoleAndItsPollTheCluster() {
+        given(SEND);
+        var poll = new ClientRequest.AwaitDemand(
+                1,
+                new ClientRequest.PollId(4, 2),
+                0,
+                List.of(Demand.toLease(1, LEASE, 0), new Demand(2, new ClientRequest.Watch("q", false), null, 0)),
+                List.of(),
+                0);
+        permissions = (role, queue) -> role != ClientRole.RECEIVE;
+
+        ProtocolResponse refused = call(poll);
+
+        assertThat(refused.demands().refused().values())
+                .map(ClientFailure::kind)
+                .containsExactly(Kind.NOT_ALLOWED, Kind.NOT_ALLOWED);
+        assertThat(refused.queues()).isEmpty();
+        permissions = (role, queue) -> role == ClientRole.RECEIVE;
+        assertThat(call(poll).demands().leased()).containsExactly(1L);
+        cluster = new UUID(0, 2);
+        assertRejected(poll, Kind.WRONG_CLUSTER);
     }
 
     static Stream<ClientRequest> linearizableReads() {

@@ -1,0 +1,111 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.remote.ClientPermissions;
+import io.raftqueue.internal.remote.ClientRequest.AwaitDemand;
+import io.raftqueue.internal.remote.DemandReport;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+
+/** The {@link DemandTable} of each client that waits on this node, and the heap that they share. Thread-safe and non-blocking. */
+final class DemandTables {
+    private static final ShareRule SHARES = new ShareRule(4);
+
+    final QueueBackend backend;
+    final NodeOptions options;
+    final Responses responses;
+    final WaitingClients waiting;
+    final ClientWrites writes;
+    final ScheduledExecutorService timer;
+    private final HeapShare heap;
+    private final Map<Long, DemandTable> tables = new ConcurrentHashMap<>();
+
+    DemandTables(
+            QueueBackend backend,
+            NodeOptions options,
+            Responses responses,
+            WaitingClients waiting,
+            ClientWrites writes,
+            ScheduledExecutorService timer) {
+        this.backend = backend;
+        this.options = options;
+        this.responses = responses;
+        this.waiting = waiting;
+        this.writes = writes;
+        this.timer = timer;
+        this.heap = backend.heap().share();
+    }
+
+    /** @param endWait see {@link ClientService#respond} */
+    CompletableFuture<ProtocolResponse> await(
+            AwaitDemand request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+        // The stats of a member without a leader may show messages that are long gone.
+        return backend.hasLeader() || !request.withdrawn().isEmpty()
+                ? enter(request, permissions, endWait)
+                : backend.readBarrier(ClientService.deadline(backend))
+                        .thenCompose(upToDate -> enter(request, permissions, endWait));
+    }
+
+    private CompletableFuture<ProtocolResponse> enter(
+            AwaitDemand request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+        var poll = new HeldPoll(request, permissions, backend.clock().nanoTime());
+        while (true) {
+            DemandTable table = request.table() == 0
+                    ? tables.computeIfAbsent(request.client(), client -> new DemandTable(client, this))
+                    : tables.get(request.client());
+            if (table == null || (request.table() != 0 && request.table() != table.id)) {
+                return CompletableFuture.completedFuture(
+                        responses.stats(List.of(), Map.of()).withDemands(DemandReport.MISDIRECTED, Map.of()));
+            } else if (table.enter(poll, request)) {
+                var unused = endWait.thenRun(() -> table.interrupt(poll));
+                return poll.response;
+            }
+        }
+    }
+
+    /** Drops the demands of a client. */
+    void drop(long client) {
+        DemandTable table = tables.get(client);
+        if (table != null) {
+            table.close(null);
+        }
+    }
+
+    void onClosed(long client, DemandTable table) {
+        tables.remove(client, table);
+    }
+
+    /**
+     * Reserves heap for a demand. The client with the most demands is refused first.
+     *
+     * @param held the bytes that the demand's table holds
+     */
+    void reserve(long held, long bytes, String queue) {
+        long remaining = Math.min(
+                heap.budget().limits().demands() - heap.used(), heap.budget().free());
+        if (!SHARES.allows(held, bytes, remaining)) {
+            throw new OverloadedException(
+                    ErrorCause.of(ErrorCode.TOO_MANY_WAITS, queue),
+                    "this node has no heap for more waits of this client");
+        }
+        heap.add(bytes);
+    }
+
+    void release(long bytes) {
+        heap.add(-bytes);
+    }
+
+    void close() {
+        heap.close();
+    }
+}

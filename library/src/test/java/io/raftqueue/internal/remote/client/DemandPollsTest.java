@@ -1,0 +1,182 @@
+package io.raftqueue.internal.remote.client;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientFailure.Kind;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ClientRequest.AwaitDemand;
+import io.raftqueue.internal.remote.ClientRequest.GetStats;
+import io.raftqueue.internal.remote.ClientRequest.RevokePolls;
+import io.raftqueue.internal.remote.Demand;
+import io.raftqueue.internal.remote.DemandReport;
+import io.raftqueue.internal.remote.DemandReport.State;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a client does with each response to its waits for messages, and without one. */
+class DemandPollsTest extends ScriptedClientFixture {
+    private static final Result LEASED = new Result.Leased(3, 7, 1, 3, 7, 1, 9, 1_000);
+    private static final Result NOTHING = new Result.Leased(0, 0, 0, 0, 0, 0, 0, 0);
+    private static final DemandReport FIRST_LEASED =
+            new DemandReport(5, 1, State.EMPTY, List.of(1L), List.of(), Map.of());
+    private static final DemandReport FIRST_ENDED =
+            new DemandReport(5, 1, State.EMPTY, List.of(), List.of(1L), Map.of());
+
+    private final CompletableFuture<Long> leasedAt = new CompletableFuture<>();
+
+    @BeforeEach
+    void learnTheLevel() throws Exception {
+        contact();
+    }
+
+    private CompletableFuture<Result> awaitLease(Duration wait) {
+        return client.leaseOnArrival(
+                new DeliveryCommand.Lease("q", 1, 0, 0, 7), wait.toNanos(), leasedAt::complete, late::complete);
+    }
+
+    private CompletableFuture<Result> awaitLease() {
+        return awaitLease(Duration.ofHours(1));
+    }
+
+    @Test
+    void leaseBeginsWhenTheServerStoppedWaitingAndTheNextPollHasANewNumber() throws Exception {
+        long start = clock.nanoTime();
+        var leased = awaitLease();
+        var poll = first.next(AwaitDemand.class);
+        clock.advance(ofMillis(900));
+        first.waitedMillis = 700;
+        poll.report(FIRST_LEASED, List.of(), LEASED);
+
+        assertThat(leased.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+        assertThat(Duration.ofNanos(leasedAt.get() - start)).hasMillis(700);
+        awaitLease();
+        assertThat(first.next(AwaitDemand.class).request.poll())
+                .isEqualTo(new ClientRequest.PollId(poll.request.poll().session(), 3));
+    }
+
+    @Test
+    void fetchedBodyIsHeldUntilItIsReleased() throws Exception {
+        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
+        var leased = awaitLease();
+        first.next(AwaitDemand.class)
+                .report(FIRST_LEASED, List.of(new ProtocolResponse.Body(3, 7, MessageCodec.encode(body))), LEASED);
+        leased.get();
+
+        assertThat(client.cachedBody(3, 7)).isEqualTo(body);
+        assertThat(client.cachedBody(4, 7)).isNull();
+        client.releaseBodies(new Result.Taken(3, 7, 1));
+        assertThat(client.cachedBody(3, 7)).isNull();
+    }
+
+    @Test
+    void demandEndsBeforeItsCaller() throws Exception {
+        assertThat(awaitLease(ofMillis(999))).isNull();
+        awaitLease(ofSeconds(3));
+
+        assertThat(first.next(AwaitDemand.class).request.added())
+                .map(Demand::millis)
+                .containsExactly(2_500L);
+    }
+
+    @Test
+    void lostPollIsRevokedOnAnotherServerBeforeItsCallerContinues() throws Exception {
+        var leased = awaitLease();
+        var poll = first.next(AwaitDemand.class);
+        poll.lose();
+
+        var revocation = second.next(RevokePolls.class);
+        assertThat(revocation.request.polls()).containsExactly(poll.request.poll());
+        assertThat(leased).isNotDone();
+        revocation.respond();
+        assertThat(leased.get()).isEqualTo(NOTHING);
+    }
+
+    @Test
+    void pollThatIsRejectedBehindAProxyIsRevoked() throws Exception {
+        first.proxied = true;
+        var leased = awaitLease();
+        first.next(AwaitDemand.class).reject(0, Kind.OVERLOADED);
+        first.next(RevokePolls.class).respond();
+
+        assertFails(leased, OverloadedException.class);
+    }
+
+    @Test
+    void cancelledDemandHandsOverWhatItLeased() throws Exception {
+        var leased = awaitLease();
+        var poll = first.next(AwaitDemand.class);
+        leased.cancel(false);
+
+        assertThat(first.next(AwaitDemand.class).request.withdrawn()).containsExactly(1L);
+        poll.report(FIRST_LEASED, List.of(), LEASED);
+        assertThat(late.get()).isEqualTo(ClusterEpochs.tag(LEASED, 1));
+    }
+
+    @Test
+    void cancelledDemandStopsWaitingForASilentCluster() throws Exception {
+        var leased = awaitLease();
+        first.next(AwaitDemand.class).lose();
+        second.next(RevokePolls.class);
+        leased.cancel(false);
+
+        clock.advance(ofSeconds(3));
+
+        assertThat(late.get()).isNull();
+    }
+
+    @Test
+    void failedProbeEndsThePollsOfItsServer() throws Exception {
+        awaitLease();
+        first.next(AwaitDemand.class);
+        clock.advance(ofSeconds(2));
+        var probe = first.next(GetStats.class);
+        assertThat(probe.request.queues()).isEmpty();
+
+        probe.lose();
+
+        assertThat(List.of(second.next(ClientRequest.class).request, second.next(ClientRequest.class).request))
+                .hasAtLeastOneElementOfType(RevokePolls.class);
+    }
+
+    @Test
+    void demandsFollowTheOtherRequestsToTheirServerWithoutARevocation() throws Exception {
+        var leased = awaitLease();
+        first.next(AwaitDemand.class);
+        var listed = client.refreshAllStats();
+        first.next(ClientRequest.GetAllStats.class).lose();
+        second.next(ClientRequest.GetAllStats.class).respond();
+        listed.get();
+
+        var later = awaitLease();
+        first.next(AwaitDemand.class).report(FIRST_ENDED, List.of());
+
+        assertThat(List.of(leased.get(), later.get())).containsOnly(NOTHING);
+        awaitLease();
+        second.next(AwaitDemand.class);
+    }
+
+    @Test
+    void demandThatFoundNoRoomEndsAfterASecond() throws Exception {
+        var leased = awaitLease();
+        var refused = Map.of(1L, new ClientFailure(Kind.OVERLOADED, "full"));
+        first.next(AwaitDemand.class)
+                .report(new DemandReport(0, 0, State.EMPTY, List.of(), List.of(), refused), List.of());
+
+        clock.advanceToDeadlineIn(ofSeconds(1));
+
+        assertThat(leased.get()).isEqualTo(NOTHING);
+    }
+}
