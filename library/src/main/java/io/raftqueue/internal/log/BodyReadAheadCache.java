@@ -22,11 +22,13 @@ final class BodyReadAheadCache {
         this.maxBytes = maxBytes;
     }
 
-    byte @Nullable [] body(long queueUid, long id) {
+    /** Returns the body of the message and the cached ones that follow it, or null. */
+    @Nullable
+    List<byte[]> bodies(long queueUid, long id) {
         for (Chunk chunk : chunks) {
             long offset = id - chunk.firstId;
             if (chunk.queueUid == queueUid && offset >= 0 && offset < chunk.bodies.size()) {
-                return chunk.bodies.get((int) offset);
+                return chunk.bodies.subList((int) offset, chunk.bodies.size());
             }
         }
         return null;

@@ -4,6 +4,8 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.wire.ByteSource;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -34,55 +36,75 @@ final class BodyStore {
 
     /** Returns the body of a message, or null if it is no longer stored. */
     byte @Nullable [] body(long queueUid, long id) {
-        return body(queueUid, id, 0);
+        List<byte[]> bodies = bodies(queueUid, id, 0);
+        return bodies == null ? null : bodies.get(0);
     }
 
-    /** @param minWindow how many bytes of this and the following messages the caller is going to read */
-    private byte @Nullable [] body(long queueUid, long id, int minWindow) {
+    /**
+     * Returns the body of a message and possibly those of the next ids, or null if it is no longer stored.
+     *
+     * @param wantedBytes how many bytes of this and the following messages the caller is going to read
+     */
+    private @Nullable List<byte[]> bodies(long queueUid, long id, int wantedBytes) {
         MessageIndex.Place tried = null;
         while (true) { // a compaction or an installed snapshot may move the body during the read
             QueueBodies queue = parts.messages.queue(queueUid);
             if (queue == null || !queue.isReadable(id)) {
                 return null;
             }
-            byte[] body = cache.body(queueUid, id);
-            if (body != null) {
-                return body;
+            List<byte[]> bodies = cache.bodies(queueUid, id);
+            if (bodies != null) {
+                return bodies;
             }
             MessageIndex.Place place = parts.messages.locate(queue, id, true);
-            body = place == null ? null : read(queue, id, place, minWindow);
+            bodies = place == null ? null : read(queue, id, place, wantedBytes);
             boolean unmoved = place == null || (tried != null && tried.file() == place.file());
-            if (body != null || (unmoved && queue == parts.messages.queue(queueUid))) {
-                return body;
+            if (bodies != null || (unmoved && queue == parts.messages.queue(queueUid))) {
+                return bodies;
             }
             tried = place;
         }
     }
 
-    private byte @Nullable [] read(QueueBodies queue, long id, MessageIndex.Place place, int minWindow) {
+    private @Nullable List<byte[]> read(QueueBodies queue, long id, MessageIndex.Place place, int wantedBytes) {
         RunList.Location location = place.location();
         Entry entry = place.isInLog() ? parts.reader.inMemory(location.entry()) : null;
         if (entry != null) {
-            return format.body(entry.payload(), location.slot());
+            return from(entry, place, wantedBytes);
         }
-        int window = Math.max(minWindow, readAhead.begin(queue.uid, id));
+        int window = Math.max(wantedBytes, readAhead.begin(queue.uid, id));
         Segment file = place.file();
         List<byte[]> bodies = file == null ? null : parts.offsets.bodies(file, queue.uid, id, window);
         if (bodies == null && file != null && file.compacted) {
             CompactedFile compacted = parts.compacted.of(file);
             bodies = compacted == null ? null : compacted.bodies(location, window, parts.gate, parts.disk.path());
         } else if (bodies == null) {
-            bodies = parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
+            boolean wholeEntryWanted =
+                    wantedBytes > 0 && file != null && file.runs().queues() == 1;
+            bodies = wholeEntryWanted
+                    ? null
+                    : parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
             entry = bodies == null ? parts.reader.entry(location.entry()) : null;
         }
         if (bodies == null) {
-            return entry == null ? null : format.body(entry.payload(), location.slot());
+            return entry == null ? null : from(entry, place, wantedBytes);
         }
         if (bodies.size() > 1) {
             cache.put(queue.uid, id, bodies);
         }
         readAhead.end(queue.uid, id + bodies.size(), window);
-        return bodies.get(0);
+        return bodies;
+    }
+
+    private List<byte[]> from(Entry entry, MessageIndex.Place place, int wantedBytes) {
+        List<byte[]> bodies = new ArrayList<>(1);
+        long bytes = 0;
+        do {
+            byte[] body = format.body(entry.payload(), place.location().slot() + bodies.size());
+            bodies.add(body);
+            bytes += body.length;
+        } while (bytes < wantedBytes && bodies.size() < Math.min(place.adjacent(), MAX_BATCH_MESSAGES));
+        return bodies;
     }
 
     /**
@@ -126,14 +148,17 @@ final class BodyStore {
         if (queue == null || !queue.isReadable(id)) {
             return null;
         }
-        byte[] body = cache.body(queueUid, id);
-        MessageIndex.Place place = body == null ? parts.messages.locate(queue, id, false) : null;
+        List<byte[]> cached = cache.bodies(queueUid, id);
+        if (cached != null) {
+            return cached.get(0);
+        }
+        MessageIndex.Place place = parts.messages.locate(queue, id, false);
         Entry entry = place != null && place.isInLog()
                 ? parts.reader.inMemory(place.location().entry())
                 : null;
         return place != null && entry != null && entry.payload().length <= SMALL_ENTRY_BYTES
                 ? format.body(entry.payload(), place.location().slot())
-                : body;
+                : null;
     }
 
     /**
@@ -144,13 +169,21 @@ final class BodyStore {
      */
     byte @Nullable [] record(MessageRange wanted) {
         List<byte[]> found = new ArrayList<>();
+        Iterator<byte[]> read = Collections.emptyIterator();
         long bytes = 0;
         while (bytes < CompactedFileWriter.RECORD_BYTES
                 && found.size() < Math.min(MAX_BATCH_MESSAGES, wanted.count())) {
-            byte[] body = body(wanted.queueUid(), wanted.firstId() + found.size(), CompactedFileWriter.RECORD_BYTES);
-            if (body == null) {
-                return null;
+            if (!read.hasNext()) {
+                List<byte[]> next = bodies(
+                        wanted.queueUid(),
+                        wanted.firstId() + found.size(),
+                        CompactedFileWriter.RECORD_BYTES - (int) bytes);
+                if (next == null) {
+                    return null;
+                }
+                read = next.iterator();
             }
+            byte[] body = read.next();
             found.add(body);
             bytes += body.length;
         }

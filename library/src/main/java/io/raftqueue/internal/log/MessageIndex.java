@@ -32,8 +32,9 @@ public final class MessageIndex {
      * The location of a body.
      *
      * @param file null for an entry since the last snapshot
+     * @param adjacent how many messages from this one on are known to be in consecutive slots
      */
-    record Place(@Nullable Segment file, RunList.Location location) {
+    record Place(@Nullable Segment file, RunList.Location location, int adjacent) {
         boolean isInLog() {
             return file == null || !file.compacted;
         }
@@ -205,14 +206,19 @@ public final class MessageIndex {
     Place locate(QueueBodies queue, long id, boolean mayBlock) {
         RunList.Location location = queue.locateUnstored(id);
         if (location != null) {
-            return new Place(null, location);
+            return new Place(null, location, 1);
         }
         QueueBodies.StoredGroup found = queue.lastFound;
         if (found == null || !found.runs().contains(id) || found.file().liveMessages() == 0) {
             found = find(queue, id, mayBlock);
             queue.lastFound = found;
         }
-        return found == null ? null : new Place(found.file(), found.runs().locate(id));
+        if (found == null) {
+            return null;
+        }
+        RunGroup runs = found.runs();
+        location = runs.locate(id);
+        return new Place(found.file(), location, runs.slot + runs.count - location.slot());
     }
 
     /** Repeats the lookup for as long as a snapshot or a compaction replaces the table meanwhile. */

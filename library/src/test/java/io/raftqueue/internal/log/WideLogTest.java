@@ -154,6 +154,18 @@ class WideLogTest {
 
     @Test
     @Tag("gate")
+    void aTransferResumesAtAnyEarlierOffset() {
+        try (OutgoingSnapshot source =
+                new Node(50).send(20, 200, 400, 0).snapshot().log.openSnapshotSource(snapshot -> List.of())) {
+            byte[] all = source.read(0, Integer.MAX_VALUE);
+            for (int offset : new int[] {1_500_000, 700_001, 10, 900_000, 300_000}) {
+                assertThat(source.read(offset, 50_000)).isEqualTo(Arrays.copyOfRange(all, offset, offset + 50_000));
+            }
+        }
+    }
+
+    @Test
+    @Tag("gate")
     void aReaderOfAnUnsealedSegmentSkipsTheBlocksOfOtherQueues() {
         Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(17 << 20), 100).send(15, 1_000, 500, 0);
         assertThat(node.snapshot().backUp()).isLessThan(8_000);
