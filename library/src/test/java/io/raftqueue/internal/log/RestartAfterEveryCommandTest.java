@@ -3,6 +3,7 @@ package io.raftqueue.internal.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -329,7 +330,10 @@ class RestartAfterEveryCommandTest {
                             List.of(
                                     new SendingCommand.TargetedSend(queue, job()),
                                     new SendingCommand.TargetedSend("q" + random.nextInt(3), job())));
-                case 48 -> new SendingCommand.Cancel(queue, "n" + random.nextInt(2));
+                case 48 ->
+                    random.nextBoolean()
+                            ? new SendingCommand.Cancel(queue, "n" + random.nextInt(2))
+                            : new CancelMessage(queue, anyId(queue));
                 case 49, 50 ->
                     new Command.Configure(
                             queue,
