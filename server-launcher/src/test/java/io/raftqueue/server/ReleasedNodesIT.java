@@ -23,6 +23,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -244,6 +246,26 @@ class ReleasedNodesIT {
     @ReleasesSince(value = "2b8e069f", live = true)
     void wipedNodeRejoinsOnTheShippedJGroupsStack(String release) throws Exception {
         assertWipedNodeRejoins(release, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "2d4fa509", live = true)
+    void listenersOfThisBuildWaitOnARelease(String release) throws Exception {
+        start(release);
+        BlockingQueue<String> handled = new LinkedBlockingQueue<>();
+        List<String> queues = IntStream.range(0, 12).mapToObj(i -> "q" + i).toList();
+        try (RaftQueueClient service =
+                        RaftQueueClient.builder().to("http://" + http).open();
+                RaftQueueClient producer =
+                        RaftQueueClient.builder().to("http://" + http).open()) {
+            for (String queue : queues) {
+                service.queue(queue, String.class).subscribe(1, delivery -> handled.add(delivery.payload()));
+            }
+            for (String queue : queues) {
+                producer.queue(queue, String.class).send(queue);
+                assertThat(handled.take()).isEqualTo(queue);
+            }
+        }
     }
 
     private void assertWipedNodeRejoins(String release, Map<String, String> environment) throws Exception {

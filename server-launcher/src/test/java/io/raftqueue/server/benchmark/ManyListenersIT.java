@@ -29,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("benchmark")
 final class ManyListenersIT {
-    private static final Handlers HANDLERS = new Handlers(1, 1, false);
+    /** A single handler could fall behind on the one queue, which would flatter the comparison. */
+    private static final Handlers HANDLERS = new Handlers(8, 8, false);
+
     private static final int PER_SECOND = 200;
 
     private static final String NGINX = """

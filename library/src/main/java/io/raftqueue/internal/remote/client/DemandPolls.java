@@ -250,13 +250,22 @@ final class DemandPolls {
         try {
             ServerReply reply = send(generation, exchange, poll);
             if (reply != null) {
-                accept(generation, poll.request(), reply).forEach(Runnable::run);
+                accept(generation, poll.request(), reply).forEach(DemandPolls::runAlone);
             }
         } finally {
             synchronized (this) {
                 generation.inFlight.remove(exchange);
                 advance(); // only now, so that the next poll carries the demands that the callers have just added
             }
+        }
+    }
+
+    /** The other callers of a response must be completed even if a listener fails, or they would wait forever. */
+    private static void runAlone(Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException e) {
+            LOG.error("a response to a wait for messages was not fully delivered", e);
         }
     }
 

@@ -179,4 +179,17 @@ class DemandPollsTest extends ScriptedClientFixture {
 
         assertThat(leased.get()).isEqualTo(NOTHING);
     }
+
+    @Test
+    void clientKeepsOneLongPollAfterANodeHasRefusedOne() throws Exception {
+        var refused = awaitLease();
+        first.next(AwaitDemand.class)
+                .status(429, "{\"type\":\"urn:raftqueue:overloaded\",\"code\":\"too-many-waits\"}");
+        assertThat(refused.get()).isEqualTo(NOTHING);
+
+        awaitLease();
+        assertThat(second.next(AwaitDemand.class).request.waitMillis()).isPositive();
+        awaitLease();
+        assertThat(second.next(AwaitDemand.class).request.waitMillis()).isZero();
+    }
 }
