@@ -57,6 +57,31 @@ groups:
         for: 10s
         annotations: { summary: "Disks are nearly full, and sends fail with 507. /readyz lists the nodes that need space." }
 
+      # The largest queue may change from scrape to scrape, so these rules wait for no duration.
+      - alert: QueueHeapFillsUp
+        expr: topk by (job) (1, max by (job, queue) (raftqueue_queue_heap_bytes)) and on (job) (raftqueue_state_heap_bytes >= 0.8 * raftqueue_state_heap_limit_bytes)
+        annotations: { summary: "The heap is filling up, and {{ $labels.queue }} takes the most. queue status names the topic or tenant behind it." }
+
+      - alert: QueueDiskFillsUp
+        expr: topk by (job) (1, max by (job, queue) (raftqueue_queue_disk_bytes)) and on (job) (raftqueue_backlog_disk_bytes >= 0.8 * raftqueue_backlog_disk_limit_bytes and raftqueue_backlog_disk_bytes >= raftqueue_log_bytes / 8)
+        annotations: { summary: "The disks are filling up, and {{ $labels.queue }} takes the most. Consume or purge its messages, delete its dead letters, or free some space." }
+
+      - alert: QueueDiskShareFull
+        expr: max by (job, queue) (max_over_time(raftqueue_queue_disk_refused[1m])) == 1
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the disk, and its sends fail with 507." }
+
+      - alert: QueueWaitsFillUp
+        expr: topk by (job, instance) (1, max by (job, instance, queue) (raftqueue_queue_waiting_consumers)) and on (job, instance) (raftqueue_http_waits >= 0.8 * raftqueue_http_waits_limit)
+        annotations: { summary: "{{ $labels.instance }} is running out of long polls, and {{ $labels.queue }} has the most." }
+
+      - alert: QueueConnectionsFillUp
+        expr: raftqueue_http_connections >= 0.8 * raftqueue_http_connections_limit
+        annotations: { summary: "{{ $labels.instance }} is running out of HTTP connections. Let clients reuse them." }
+
+      - alert: QueueCountNearLimit
+        expr: max by (job) (raftqueue_queues / raftqueue_queues_limit) >= 0.8
+        annotations: { summary: "The number of queues is near its limit. Delete unused ones; queue status names their commonest prefix." }
+
       - alert: QueueMemberLags
         expr: max by (job, member) (raftqueue_member_lag) > 10000
         for: 2m

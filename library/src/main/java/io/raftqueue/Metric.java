@@ -130,7 +130,7 @@ public final class Metric {
 
     /**
      * Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. The
-     * value of {@code raftqueue_queue_sends_refused} is unknown here; {@link #follow} reports it, and the
+     * heap, disk, waiting consumers and refused sends of a queue are unknown here; {@link #follow} reports them, and the
      * metrics of topics and outcomes.
      */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {

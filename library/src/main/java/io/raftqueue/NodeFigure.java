@@ -78,7 +78,72 @@ public enum NodeFigure {
      * @since 0.3.0
      */
     CERTIFICATE_EXPIRING(
-            "1 if this node's certificate is overdue for renewal: replace the file, which is reloaded automatically");
+            "1 if this node's certificate is overdue for renewal: replace the file, which is reloaded automatically"),
+    /**
+     * Heap bytes that the queues take, with an allowance for snapshots.
+     *
+     * @since 0.6.0
+     */
+    STATE_HEAP_BYTES(
+            "Heap bytes that the queues take, with an allowance for snapshots: queue_heap_bytes shows who takes them"),
+    /**
+     * Heap bytes from which the largest queues are refused.
+     *
+     * @since 0.6.0
+     */
+    STATE_HEAP_LIMIT_BYTES("Heap bytes from which the largest queues are refused: half of the smallest voter's heap"),
+    /**
+     * Disk bytes that the queues take, with dead letters and results.
+     *
+     * @since 0.6.0
+     */
+    BACKLOG_DISK_BYTES(
+            "Disk bytes that the queues take, with dead letters and results: queue_disk_bytes shows who takes them"),
+    /**
+     * Disk bytes at which the queues would reach the watermark of a majority.
+     *
+     * @since 0.6.0
+     */
+    BACKLOG_DISK_LIMIT_BYTES(
+            "Disk bytes at which the queues would reach the watermark of a majority: the largest are refused shortly before"),
+    /**
+     * The number of queues.
+     *
+     * @since 0.6.0
+     */
+    QUEUES("The number of queues: delete unused ones before it reaches queues_limit"),
+    /**
+     * The most queues that the cluster can have.
+     *
+     * @since 0.6.0
+     */
+    QUEUES_LIMIT("The most queues that the cluster can have: beyond it, new ones are refused"),
+    /**
+     * Open HTTP connections of this node, including those of Java clients.
+     *
+     * @since 0.6.0
+     */
+    HTTP_CONNECTIONS(
+            "Open HTTP connections of this node, including those of Java clients: if it grows, clients do not reuse them"),
+    /**
+     * The most HTTP connections of this node.
+     *
+     * @since 0.6.0
+     */
+    HTTP_CONNECTIONS_LIMIT("The most HTTP connections of this node: a small heap may hold fewer"),
+    /**
+     * Long polls that wait on this node.
+     *
+     * @since 0.6.0
+     */
+    HTTP_WAITS("Long polls that wait on this node: queue_waiting_consumers shows their queues"),
+    /**
+     * The most long polls that this node can hold now.
+     *
+     * @since 0.6.0
+     */
+    HTTP_WAITS_LIMIT(
+            "The most long polls that this node can hold now: the queue with the most is refused shortly before");
 
     private final String description;
 

@@ -93,6 +93,8 @@ class ArchitectureTest {
                 rule(
                         INTERNAL + "spi..",
                         REMOTE,
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
                         API,
                         "io.raftqueue.codec..",
                         INTERNAL + "command..",

@@ -3,18 +3,31 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.heap.ConnectionUsage;
+import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.NodeLoad;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What callers see when one queue or tenant has taken its share of the heap or the disk. */
+/** What callers and operators see when one queue or tenant has taken its share. */
 class SharedCapacityTest {
     private static final long MIB = 1 << 20;
     private static final Duration WAIT = Duration.ofSeconds(30);
@@ -28,7 +41,6 @@ class SharedCapacityTest {
                 .directory(directory)
                 .standalone()
                 .fsync(false)
-                .jmx(false)
                 .timeout(WAIT);
     }
 
@@ -46,20 +58,73 @@ class SharedCapacityTest {
         return refusal;
     }
 
+    private static Object attribute(String bean, String name) throws JMException {
+        return ManagementFactory.getPlatformMBeanServer()
+                .getAttribute(new ObjectName("io.raftqueue:node=shares," + bean), name);
+    }
+
+    private static String get(HttpAdapter http, String path) throws IOException {
+        try (var in = URI.create("http://" + http.address() + path).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     @Test
-    void storedKeyIsRecognizedInAFullHeap() {
-        try (RaftNode node = node().maxHeapBytes(16 * MIB).start()) {
-            RaftQueue<String> jobs = node.queue("jobs", PayloadCodec.string());
+    void queueWithTheMostLongPollsIsNamed() throws Exception {
+        try (RaftNode node = node().start()) {
+            NodeLoad load = InternalNode.of(node).load();
+            load.report(
+                    this,
+                    new ConnectionUsage(790, 2_000, 790, 1_750, 0, 7_900, 10_000, Map.of("jobs", 789, "mails", 1)));
+            assertThat(attribute("type=Node", "Alerts")).isEqualTo("");
+
+            load.report(
+                    this,
+                    new ConnectionUsage(857, 2_000, 857, 1_750, 0, 8_570, 10_000, Map.of("jobs", 856, "mails", 1)));
+
+            assertThat((String) attribute("type=Node", "Alerts"))
+                    .startsWith("Long polls are short: queue jobs has 856. In all, 857 of at most 1,000");
+            assertThat(attribute("type=Node", "HttpConnections")).isEqualTo(857L);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void tenantThatFillsTheHeapIsNamedEverywhereAndItsStoredKeysAreRecognized() throws Exception {
+        try (RaftNode node = node().maxHeapBytes(16 * MIB).start();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("localhost:0").start();
+                RaftQueueClient client =
+                        RaftQueueClient.builder().to(http.address()).open()) {
+            var large = SendOptions.none().tenant("large");
+            node.queue("idle", PayloadCodec.string()).changeSettings(Map.of("maxMessages", "1"));
+            node.queue("idle", PayloadCodec.string()).subscribe(1, job -> {});
+            RaftQueue<String> jobs = client.queue("jobs", PayloadCodec.string());
             List<String> batch =
                     IntStream.range(0, 500).mapToObj(i -> "job " + i).toList();
-            List<Long> ids = jobs.sendAll(batch, SendOptions.none()::key);
+            List<Long> ids = jobs.sendAll(batch, large::key);
 
-            assertThat(fill(jobs, SendOptions.none()).errorCause())
-                    .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "jobs"));
+            assertThat(fill(jobs, large).errorCause())
+                    .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "jobs", "large"));
 
-            assertThat(jobs.sendAll(batch, SendOptions.none()::key)).isEqualTo(ids);
-            assertThatThrownBy(() -> jobs.send("other", SendOptions.none().key("job 1")))
-                    .isInstanceOf(KeyReusedException.class);
+            assertThat(jobs.sendAll(batch, large::key)).isEqualTo(ids);
+            assertThatThrownBy(() -> jobs.send("other", large.key("job 1"))).isInstanceOf(KeyReusedException.class);
+            assertThat(jobs.send("x", SendOptions.none().tenant("small").key("new")))
+                    .isPositive();
+
+            jobs.purge();
+            fill(jobs, large);
+            String culprit = ": tenant large of queue jobs takes";
+            await().atMost(WAIT).untilAsserted(() -> {
+                assertThat((String) attribute("type=Node", "Alerts")).contains(culprit);
+                assertThat(((String[]) attribute("type=Node", "Queues"))[1]).startsWith("jobs");
+                assertThat((long) attribute("type=Queue,name=jobs", "HeapBytes"))
+                        .isGreaterThan(6 * MIB);
+                assertThat(get(http, "/overview")).contains(culprit, "\"waitingConsumers\":1");
+                assertThat(get(http, "/metrics"))
+                        .contains("raftqueue_queue_waiting_consumers{queue=\"idle\"} 1", "raftqueue_queues 2")
+                        .containsPattern("raftqueue_http_connections [1-9]");
+            });
         }
     }
 }

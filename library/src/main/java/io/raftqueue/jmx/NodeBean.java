@@ -5,11 +5,16 @@ import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.NodeLoad;
+import io.raftqueue.internal.text.ByteText;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeMXBean} on top of the public API. */
@@ -123,14 +128,48 @@ record NodeBean(InternalNode node) implements NodeMXBean {
     }
 
     @Override
+    public String getAlerts() {
+        return node.load().shortages().stream()
+                .map(shortage -> shortage.description() + ".")
+                .collect(Collectors.joining(" "));
+    }
+
+    @Override
+    public long getStateHeapBytes() {
+        return longStat(NodeFigure.STATE_HEAP_BYTES);
+    }
+
+    @Override
+    public long getStateHeapLimitBytes() {
+        return longStat(NodeFigure.STATE_HEAP_LIMIT_BYTES);
+    }
+
+    @Override
+    public long getHttpConnections() {
+        return longStat(NodeFigure.HTTP_CONNECTIONS);
+    }
+
+    @Override
+    public long getHttpWaits() {
+        return longStat(NodeFigure.HTTP_WAITS);
+    }
+
+    @Override
     public int getQueueCount() {
         return node.queueCount();
     }
 
     @Override
     public List<String> getQueues() {
-        var table = new TextTable("QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "STATE");
-        for (QueueStats queue : node.queues()) {
+        var table = new TextTable(
+                "QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "HEAP", "DISK", "WAITING", "STATE");
+        List<String> culprits = node.load().shortages().stream()
+                .flatMap(shortage -> shortage.queues().stream())
+                .toList();
+        List<QueueStats> queues = new ArrayList<>(node.queues());
+        queues.sort(Comparator.comparing(queue -> !culprits.contains(queue.name())));
+        for (QueueStats queue : queues) {
+            NodeLoad.OfQueue load = node.load().of(queue.name());
             table.add(
                     queue.name(),
                     queue.depth(),
@@ -138,6 +177,9 @@ record NodeBean(InternalNode node) implements NodeMXBean {
                     queue.delayed(),
                     queue.dead() + node.countMoved(queue),
                     queue.depth() == 0 ? "-" : age(Duration.ofMillis(queue.oldestAgeMillis())),
+                    ByteText.orDash(load.heapBytes()),
+                    ByteText.orDash(load.diskBytes()),
+                    Math.max(0, load.waitingConsumers()),
                     state(queue));
         }
         return table.lines();
@@ -156,6 +198,9 @@ record NodeBean(InternalNode node) implements NodeMXBean {
         var state = new StringJoiner(", ");
         if (node.isTopic(queue.name())) {
             state.add("topic");
+        }
+        if (node.refusesSends(queue.name()) || node.load().of(queue.name()).diskRefused()) {
+            state.add("sends refused");
         }
         if (queue.settings().paused()) {
             state.add("paused");

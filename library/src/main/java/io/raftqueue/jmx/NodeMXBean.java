@@ -74,6 +74,57 @@ public interface NodeMXBean {
     @Description("Whether this node has failed permanently, after an I/O error or because of a corrupt log: restart it")
     boolean isFailed();
 
+    /**
+     * Returns a text for people, whose wording may change. Consoles sort by name, so they show it first.
+     *
+     * @since 0.6.0
+     */
+    @Description(
+            "Who uses the most of the heap, the disk, the long polls or the queues, if one is nearly used up; else empty")
+    default String getAlerts() {
+        return "";
+    }
+
+    /**
+     * See {@link io.raftqueue.NodeFigure#STATE_HEAP_BYTES}.
+     *
+     * @since 0.6.0
+     */
+    @Description("Heap bytes that the queues take, with an allowance for snapshots")
+    default long getStateHeapBytes() {
+        return -1;
+    }
+
+    /**
+     * See {@link io.raftqueue.NodeFigure#STATE_HEAP_LIMIT_BYTES}.
+     *
+     * @since 0.6.0
+     */
+    @Description("Heap bytes from which the largest queues are refused")
+    default long getStateHeapLimitBytes() {
+        return -1;
+    }
+
+    /**
+     * See {@link io.raftqueue.NodeFigure#HTTP_CONNECTIONS}.
+     *
+     * @since 0.6.0
+     */
+    @Description("Open HTTP connections of this node, including those of Java clients")
+    default long getHttpConnections() {
+        return -1;
+    }
+
+    /**
+     * See {@link io.raftqueue.NodeFigure#HTTP_WAITS}.
+     *
+     * @since 0.6.0
+     */
+    @Description("Long polls that wait on this node")
+    default long getHttpWaits() {
+        return -1;
+    }
+
     @Description("The number of queues")
     int getQueueCount();
 

@@ -190,6 +190,21 @@ final class QueueBean implements QueueMXBean {
     }
 
     @Override
+    public long getHeapBytes() {
+        return node.load().of(name).heapBytes();
+    }
+
+    @Override
+    public long getDiskBytes() {
+        return node.load().of(name).diskBytes();
+    }
+
+    @Override
+    public long getWaitingConsumers() {
+        return node.load().of(name).waitingConsumers();
+    }
+
+    @Override
     public long getOutcomesKept() {
         return node.outcomesKept(name);
     }

@@ -106,6 +106,36 @@ public interface QueueMXBean {
     long getRefused();
 
     /**
+     * Returns -1 if the value is unknown.
+     *
+     * @since 0.6.0
+     */
+    @Description("Heap bytes of the queue's tracked messages, keys and outcomes, with an allowance for snapshots")
+    default long getHeapBytes() {
+        return -1;
+    }
+
+    /**
+     * Returns -1 if the value is unknown.
+     *
+     * @since 0.6.0
+     */
+    @Description("Approximate disk bytes of the queue's messages, dead letters, errors and results")
+    default long getDiskBytes() {
+        return -1;
+    }
+
+    /**
+     * Returns -1 if the value is unknown.
+     *
+     * @since 0.6.0
+     */
+    @Description("Consumers that wait on this node for a message of the queue")
+    default long getWaitingConsumers() {
+        return -1;
+    }
+
+    /**
      * Returns 0 without the setting {@code keepOutcomes}.
      *
      * @since 0.5.0

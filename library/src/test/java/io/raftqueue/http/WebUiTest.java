@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -1021,16 +1022,20 @@ class WebUiTest {
             Locator tags = page.locator("table.queues .tag.critical");
             String metrics = "http://" + http.address() + "/metrics";
             String refused = "raftqueue_queue_sends_refused{queue=\"reminders\"} 1";
-            // A request in flight counts for a moment, so the first refusals may be transient.
-            for (int round = 0;
-                    round < 10 && !page.request().get(metrics).text().contains(refused);
-                    round++) {
-                sendUntilRefused(reminders);
-                page.waitForResponse("**/overview*", () -> {});
-            }
+            sendUntilRefused(reminders);
+            poll(page);
 
             assertThat(tags).hasText(new String[] {"sends refused"});
-            assertThat(page.locator(".issues li.critical"))
+            await().pollInSameThread()
+                    .until(() -> page.request()
+                            .get("http://" + http.address() + "/overview")
+                            .text()
+                            .contains("heap is short"));
+            poll(page);
+            assertThat(page.locator(".issues li.critical").first())
+                    .containsText("The heap is short: queue reminders takes");
+            assertThat(page.locator("table.queues td.usage").nth(3)).containsText("MiB");
+            assertThat(page.locator(".issues li.critical").last())
                     .containsText(Pattern.compile("refused on reminders: .* share of the heap.* add consumers"));
             assertThat(page.request().get(metrics).text())
                     .contains(refused, "raftqueue_queue_sends_refused{queue=\"healthy\"} 0");

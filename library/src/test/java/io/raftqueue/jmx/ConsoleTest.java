@@ -162,9 +162,11 @@ class ConsoleTest {
 
         assertThat(cells(table))
                 .satisfiesExactly(
-                        line -> assertThat(line).isEqualTo("QUEUE|READY|LEASED|DELAYED|DEAD|OLDEST|STATE"),
-                        line -> assertThat(line).matches(name + "\\|1\\|0\\|0\\|2\\|\\w+\\|paused, redriving"),
-                        line -> assertThat(line).matches(name + "-dead\\|1\\|0\\|0\\|0\\|\\w+"));
+                        line -> assertThat(line)
+                                .isEqualTo("QUEUE|READY|LEASED|DELAYED|DEAD|OLDEST|HEAP|DISK|WAITING|STATE"),
+                        line -> assertThat(line)
+                                .matches(name + "\\|1\\|0\\|0\\|2\\|\\w+(\\|\\d+ B){2}\\|0\\|paused, redriving"),
+                        line -> assertThat(line).matches(name + "-dead\\|1\\|0\\|0\\|0\\|\\w+(\\|\\d+ B){2}\\|0"));
         assertThat(table[1].indexOf("paused")).isEqualTo(table[0].indexOf("STATE"));
         assertThat(SERVER.getAttribute(queueBean(), "DeadTotal")).isEqualTo(2L);
     }

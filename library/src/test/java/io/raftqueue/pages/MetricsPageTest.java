@@ -28,6 +28,7 @@ class MetricsPageTest {
                         "### Node and cluster",
                         "### Replication",
                         "### Storage",
+                        "### Shared limits",
                         "### HTTP, TLS and process")
                 .stream()
                 .flatMap(row -> Page.code(row.get(0)).stream().map(name -> name + " " + row.get(1)))

@@ -13,6 +13,9 @@ import java.util.TreeMap;
  * of the others. Only a mix of releases is detected here.
  */
 final class ClusterProblems {
+    /** Every node reports these, each with slightly different figures. */
+    private static final Set<String> SHARED_LIMITS = Set.of("heap-short", "disk-short", "queues-short");
+
     private ClusterProblems() {}
 
     /** Returns a problem and its remedy as one line. It may quote a group or an error, which anyone can write. */
@@ -27,14 +30,20 @@ final class ClusterProblems {
         Set<String> others = new LinkedHashSet<>();
         var byRelease = new TreeMap<String, List<String>>();
         boolean reported = false;
+        var shared = new TreeMap<String, JsonNode>();
         for (var entry : view.nodes().entrySet()) {
             ClusterView.Node node = entry.getValue();
             byRelease
                     .computeIfAbsent(node.release(), release -> new ArrayList<>())
                     .add(entry.getKey());
             for (JsonNode problem : node.problems()) {
-                String text = describe(problem);
-                (problem.path("grave").asBoolean() ? critical : others).add(text);
+                String kind = problem.path("kind").asText();
+                if (SHARED_LIMITS.contains(kind)) {
+                    shared.merge(
+                            kind, problem, (first, next) -> first.path("grave").asBoolean() ? first : next);
+                } else {
+                    (problem.path("grave").asBoolean() ? critical : others).add(describe(problem));
+                }
             }
             if (node.problems().isArray()) {
                 reported = true;
@@ -42,6 +51,8 @@ final class ClusterProblems {
                 critical.add(StatusCommand.notServing(entry.getKey(), node.notReady()));
             }
         }
+        shared.values()
+                .forEach(problem -> (problem.path("grave").asBoolean() ? critical : others).add(describe(problem)));
         if (!reported) {
             critical.addAll(StatusCommand.problems(view.stats(), view.members()));
             others.add("The nodes' release does not report disk and queue problems. Check their metrics, or upgrade.");

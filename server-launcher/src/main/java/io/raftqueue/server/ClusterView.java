@@ -125,6 +125,11 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
             String name = queue.path("name").asText();
             values.put(series("blocked", name), queue.path("blocked").asDouble());
             values.put(series("failed_total", name), queue.path("failed").asDouble());
+            for (String field : UsageReport.FIELDS) {
+                if (queue.has(field)) {
+                    values.put(series(field, name), queue.path(field).asDouble());
+                }
+            }
         }
         return new Node(overview.path("release").asText(""), notReady, values, overview.path("troubles"));
     }

@@ -81,7 +81,8 @@ final class StatusCommand implements Callable<Integer> {
         members.forEach(member -> rows.add(row(member)));
         rows.subList(1, rows.size()).sort(Comparator.comparing(row -> row.get(0)));
         var out = java.util.Objects.requireNonNull(spec).commandLine().getOut();
-        JsonNode troubles = troubles(client, node);
+        JsonNode overview = get(client, node, "/overview").json(); // an older release has none
+        JsonNode troubles = overview.path("troubles");
         // On stderr, so that they come first for a person while stdout stays as scripts know it.
         troubles.forEach(trouble -> options.output().note("! " + ClusterProblems.describe(trouble)));
         String id = stats.path("id").asText(node.toString());
@@ -93,7 +94,9 @@ final class StatusCommand implements Callable<Integer> {
             out.println(notServing(id, notReady));
         }
         problems(stats, members).forEach(out::println);
+        boolean isShort = false;
         for (JsonNode trouble : troubles) {
+            isShort |= UsageReport.isShortage(trouble);
             if (trouble.path("kind").asText().equals("leases-refused")) {
                 out.println("leases are refused: a queue has used up its share of the heap");
             }
@@ -103,12 +106,10 @@ final class StatusCommand implements Callable<Integer> {
             out.println(difference);
         }
         out.flush();
+        if (isShort || !options.output().isJson()) { // a script gets nothing on stderr from a healthy cluster
+            UsageReport.lines(overview).forEach(options.output()::note);
+        }
         return notReady == null ? 0 : CommandFailure.RUNTIME;
-    }
-
-    /** Returns the problems that the node reports; none if its release has no overview. */
-    private static JsonNode troubles(NodeClient client, ServerAddress node) throws InterruptedException {
-        return get(client, node, "/overview").json().path("troubles");
     }
 
     static @Nullable String notReady(NodeClient.Response readiness) {

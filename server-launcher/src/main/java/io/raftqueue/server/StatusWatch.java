@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.NodeFigure;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -13,9 +14,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -85,6 +88,7 @@ final class StatusWatch {
         var counts = new HashMap<String, long[]>();
         var queues = JsonNodeFactory.instance.arrayNode();
         ClusterView.Node source = view.nodes().get(view.stats().path("id").asText());
+        Set<String> culprits = culprits(view);
         for (JsonNode queue : view.queues()) {
             String name = queue.path("name").asText();
             long[] count = {
@@ -106,6 +110,12 @@ final class StatusWatch {
             row.put(
                     "failedPerSecond",
                     source == null || last == null || last[2] < 0 ? 0 : rate(last, count, 2, seconds));
+            if (source != null && source.metric(NodeFigure.STATE_HEAP_BYTES.key()) >= 0) {
+                UsageReport.FIELDS.forEach(field -> row.put(field, source.queueMetric(field, name)));
+            }
+            if (culprits.contains(name)) {
+                row.put("causesShortage", true);
+            }
         }
         previousCounts = counts;
         ObjectNode report = JsonNodeFactory.instance.objectNode().put("time", now());
@@ -119,6 +129,18 @@ final class StatusWatch {
         }
         report.set("queues", queues);
         return report;
+    }
+
+    private static Set<String> culprits(ClusterView view) {
+        var names = new HashSet<String>();
+        for (ClusterView.Node node : view.nodes().values()) {
+            for (JsonNode problem : node.problems()) {
+                if (UsageReport.isShortage(problem)) {
+                    problem.path("queues").forEach(queue -> names.add(queue.asText()));
+                }
+            }
+        }
+        return names;
     }
 
     private static long rate(long @Nullable [] last, long[] count, int index, double seconds) {
@@ -136,6 +158,10 @@ final class StatusWatch {
                     .put("release", node.release())
                     .put("diskFreeBytes", (long) node.metric("disk_free_bytes"))
                     .put("logBytes", (long) node.metric("log_bytes"));
+            double connections = node.metric(NodeFigure.HTTP_CONNECTIONS.key());
+            if (connections >= 0) {
+                row.put("connections", (long) connections);
+            }
         }
         return row;
     }
@@ -158,7 +184,7 @@ final class StatusWatch {
         var members = new ArrayList<List<String>>();
         report.path("members").forEach(member -> members.add(row(member)));
         members.sort(Comparator.comparing(row -> row.get(0)));
-        members.add(0, List.of("NODE", "ROLE", "RELEASE", "LAG", "DISK FREE", "LOG"));
+        members.add(0, List.of("NODE", "ROLE", "RELEASE", "LAG", "DISK FREE", "LOG", "CONNECTIONS"));
         lines.addAll(Output.table(members));
         lines.add("");
         lines.addAll(queues(report.path("queues")));
@@ -172,14 +198,17 @@ final class StatusWatch {
                 Output.orDash(member.path("release").asText("")),
                 Output.orDash(member.path("lag").asText("")),
                 bytes(member.path("diskFreeBytes").asDouble(-1)),
-                bytes(member.path("logBytes").asDouble(-1)));
+                bytes(member.path("logBytes").asDouble(-1)),
+                member.path("connections").asText("-"));
     }
 
-    /** Formats the queues, those with the oldest messages first. */
+    /** Formats the queues: first those that a shortage names, and then those with the oldest messages. */
     private static List<String> queues(JsonNode queues) {
         var sorted = new ArrayList<JsonNode>();
         queues.forEach(sorted::add);
-        sorted.sort(Comparator.comparingLong(StatusWatch::age).reversed());
+        sorted.sort(Comparator.comparing((JsonNode queue) -> queue.has("causesShortage"))
+                .thenComparingLong(StatusWatch::age)
+                .reversed());
         var rows = new ArrayList<List<String>>();
         rows.add(List.of(
                 "QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "IN/S", "OUT/S", "BLOCKED", "FAILED/S"));
@@ -201,6 +230,13 @@ final class StatusWatch {
                                 + queue.path("failedPerSecond").asLong()
                         == 0)) {
             rows.replaceAll(row -> row.subList(0, row.size() - 2)); // keeps a healthy cluster's table narrow
+        }
+        if (queues.path(0).has("heapBytes")) {
+            for (int i = 0; i < rows.size(); i++) {
+                var row = new ArrayList<>(rows.get(i));
+                row.addAll(i == 0 ? UsageReport.HEADINGS : UsageReport.cells(sorted.get(i - 1)));
+                rows.set(i, row);
+            }
         }
         List<String> lines = new ArrayList<>(Output.table(rows));
         if (sorted.size() > MAX_QUEUES) {

@@ -36,7 +36,7 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds. */
     private static final Pattern SLOW_MACHINE_WARNING = Pattern.compile(
-            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed|stalled for).*");
+            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|capacity:|nearly full|has enough space again|has capacity again|still not closed|stalled for).*");
 
     private final Process process;
     private final String commandLine;

@@ -66,7 +66,7 @@ class StatusWatchTest {
         assertThat(problems(round)).isEmpty();
         assertThat(StatusWatch.lines(round))
                 .contains("no problems found")
-                .anyMatch(line -> line.matches("node01 +Follower +0.2.0 +- +5.0 GiB +-"))
+                .anyMatch(line -> line.matches("node01 +Follower +0.2.0 +- +5.0 GiB +- +-"))
                 .anyMatch(line -> line.matches("orders +2 +0 +0 +0 +90s +0 +0"));
     }
 
@@ -126,5 +126,31 @@ class StatusWatchTest {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    @Test
+    void shortageIsShownOnceAndItsQueueComesFirst() throws Exception {
+        String overview = "{'release':'1','figures':{'state_heap_bytes':9,'http_connections':77},"
+                + "'queues':[{'name':'old','heapBytes':1},{'name':'big','heapBytes':52428800}],"
+                + "'troubles':[{'kind':'heap-short','grave':%s,'what':'%s','cure':'Purge.','queues':['big']}]}";
+        var view = new ClusterView(
+                members(true),
+                json("{'id':'node01'}"),
+                json("[{'name':'old','oldestAge':'9000ms'},{'name':'big','oldestAge':'0ms'}]"),
+                Map.of(
+                        "node01",
+                        ClusterView.node(null, json(overview.formatted(false, "Filling"))),
+                        "node02",
+                        ClusterView.node(null, json(overview.formatted(true, "Short")))));
+
+        String screen = String.join("\n", StatusWatch.lines(new StatusWatch(null, null, Duration.ZERO).report(view)));
+
+        assertThat(screen)
+                .containsSubsequence("! Short. Purge.", "CONNECTIONS", "77", "HEAP", "big", "50 MiB", "old")
+                .doesNotContain("Filling");
+        assertThat(UsageReport.lines(json(overview.formatted(true, "Short"))))
+                .last()
+                .asString()
+                .containsSubsequence("big", "50 MiB");
     }
 }

@@ -20,4 +20,12 @@ public record ConnectionUsage(
         long heapBytes,
         long waitBytes,
         long maxWaitBytes,
-        Map<String, Integer> waitsByQueue) {}
+        Map<String, Integer> waitsByQueue) {
+    /** How the queues share the long polls. */
+    public static final ShareRule WAIT_RULE = new ShareRule(6);
+
+    /** Returns how many long polls like the current ones fit, by their number and by their heap. */
+    public long waitLimit() {
+        return waiting == 0 || waitBytes <= 0 ? maxWaiting : Math.min(maxWaiting, maxWaitBytes * waiting / waitBytes);
+    }
+}

@@ -23,6 +23,7 @@ import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberNode extends ReplicatedNode implements RaftNode, InternalNode {
     final Replica replica;
     private final NodeOptions options;
+    private final MemberLoad load;
 
     /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
@@ -62,6 +64,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
                 maxFetchedBytes);
         this.replica = (Replica) backend; // which the opener returned
         this.options = options;
+        this.load = new MemberLoad(replica, this::waitingConsumers, clock);
     }
 
     /** Starts a member of a cluster. */
@@ -90,7 +93,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
 
     @Override
     public NodeStatus status() {
-        return replica.status();
+        return load.withConnections(replica.status());
     }
 
     @Override
@@ -104,8 +107,13 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
-    public boolean hasWaitingConsumers(String queue) {
-        return super.hasWaitingConsumers(queue) || clientService().hasWaitingClients(queue);
+    protected int waitingConsumers(String queue) {
+        return super.waitingConsumers(queue) + clientService().waitingClients(queue);
+    }
+
+    @Override
+    public NodeLoad load() {
+        return load;
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.ClientEndpoint;
+import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -67,6 +68,11 @@ final class ClientNode extends ReplicatedNode {
     @Override
     protected boolean refusesLeases(ReplicatedQueueStats queue) {
         return false;
+    }
+
+    @Override
+    public NodeLoad load() {
+        return NodeLoad.UNKNOWN;
     }
 
     @Override

@@ -279,7 +279,11 @@ public abstract class ReplicatedNode implements InternalNode {
 
     @Override
     public boolean hasWaitingConsumers(String queue) {
-        return consumers.callerCount(queue) > 0;
+        return waitingConsumers(queue) > 0;
+    }
+
+    protected int waitingConsumers(String queue) {
+        return consumers.callerCount(queue);
     }
 
     @Override

@@ -4,10 +4,12 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.text.Shortage;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -39,6 +41,21 @@ public interface ClusterMember {
     /** Whether this member refuses sends to the queue that need heap, because it has used up its share. Never blocks. */
     default boolean refusesSends(String queue) {
         return false;
+    }
+
+    /** Whether this member refuses all sends to the queue, because it has used up its share of the disk. Never blocks. */
+    default boolean refusesSendsForDisk(String queue) {
+        return false;
+    }
+
+    /** Returns what the queue takes of this member's heap and disk. Never blocks. */
+    default QueueUsage usage(String queue) {
+        return QueueUsage.NONE;
+    }
+
+    /** Describes the heap, the disk and the number of queues where they are near their limits. Never blocks. */
+    default List<Shortage> shortages() {
+        return List.of();
     }
 
     /** Returns the {@link #LARGEST_TENANTS} of a queue as applied here, the largest first. Needs no leader. */

@@ -10,6 +10,7 @@ import io.raftqueue.internal.backend.QueueBackend.Messages;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
@@ -105,6 +106,14 @@ public final class ReplicaFacade {
         boolean isShort = command.bodies() > command.unwrap().bodies()
                 && (status.view().disks().storageFull() || core.capacity.disk.refusesResults(command.queue()));
         return isShort ? AckWithResults.withoutResults(command) : command;
+    }
+
+    public boolean refusesSendsForDisk(String queue) {
+        return core.capacity.disk.refusesSends(queue);
+    }
+
+    public QueueUsage usage(String queue) {
+        return core.capacity.usages.of(queue);
     }
 
     public boolean refusesLeases(String queue) {

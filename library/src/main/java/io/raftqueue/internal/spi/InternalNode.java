@@ -114,6 +114,9 @@ public interface InternalNode extends RaftNode {
     /** Whether the node refuses sends to the queue that need heap, because the queue has used up its share. */
     boolean refusesSends(String queue);
 
+    /** Returns what the queues use of the heap, the disk and the waits. */
+    NodeLoad load();
+
     /** Returns the few largest tenants of a queue, to name those that have reached a limit. */
     CompletableFuture<List<TenantStats>> largestTenants(String queue);
 

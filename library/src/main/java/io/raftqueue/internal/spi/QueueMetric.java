@@ -93,6 +93,26 @@ public record QueueMetric(String name, String description, Reader reader) {
                     "1 if this node refuses sends to the queue with a delay, group, priority, name, tenant or key because it"
                             + " has used up its share of the heap: " + HEAP_REMEDY,
                     QueueMetric::sendsRefused),
+            load(
+                    "heap_bytes",
+                    "Heap bytes of the queue's tracked messages, keys and outcomes, with an allowance for snapshots: "
+                            + "the largest queue is refused first",
+                    NodeLoad.OfQueue::heapBytes),
+            load(
+                    "disk_bytes",
+                    "Approximate disk bytes of the queue's messages, dead letters, errors and results: "
+                            + "a message that subscribers share counts for each",
+                    NodeLoad.OfQueue::diskBytes),
+            load(
+                    "waiting_consumers",
+                    "Consumers that wait on this node for a message of the queue: "
+                            + "long polls, blocked callers and idle workers",
+                    NodeLoad.OfQueue::waitingConsumers),
+            load(
+                    "disk_refused",
+                    "1 if this node refuses sends to the queue because it has used up its share of the disk: "
+                            + "consume or purge its messages, or delete its dead letters",
+                    load -> load.diskRefused() ? 1 : 0),
             queue(
                     "rate_limit",
                     "Deliveries per second that the queue's rateLimit allows, or 0 if it has none: a backlog that drains at this rate needs no more workers",
@@ -114,6 +134,13 @@ public record QueueMetric(String name, String description, Reader reader) {
 
     private static QueueMetric queue(String name, String description, ToDoubleFunction<QueueStats> value) {
         return new QueueMetric("raftqueue_queue_" + name, description, (queue, node) -> value.applyAsDouble(queue));
+    }
+
+    private static QueueMetric load(String name, String description, ToDoubleFunction<NodeLoad.OfQueue> value) {
+        return new QueueMetric("raftqueue_queue_" + name, description, (queue, node) -> {
+            NodeLoad.OfQueue load = (node == null ? NodeLoad.UNKNOWN : node.load()).of(queue.name());
+            return load.isKnown() ? value.applyAsDouble(load) : Double.NaN;
+        });
     }
 
     /** Returns 0 if the queue has no rate limit. */

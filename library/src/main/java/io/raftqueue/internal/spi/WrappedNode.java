@@ -138,6 +138,11 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public NodeLoad load() {
+        return inner == null ? NodeLoad.UNKNOWN : inner.load();
+    }
+
+    @Override
     public boolean refusesSends(String queue) {
         return inner != null && inner.refusesSends(queue);
     }

@@ -20,4 +20,9 @@ public record Shortage(String kind, boolean refusing, String description, String
     public static boolean isNear(long used, long limit) {
         return used > 0 && used >= WARNING_SHARE * limit;
     }
+
+    /** Whether a user is worth naming. One with a hundredth of what is used explains nothing. */
+    public static boolean standsOut(long held, long used) {
+        return held > used / 100;
+    }
 }

@@ -66,6 +66,10 @@ function route() {
 
 /** Returns the description of an issue, with its queue names as links. */
 function linkQueueNames(issue) {
+  if (issue.kind.endsWith('-short')) {
+    return issue.what.split(/(?<=\bqueue )(\S+)/).map((part, i) =>
+      i % 2 && issue.queues.includes(part) ? h('a', {href: `#/queues/${encodeURIComponent(part)}`}, part) : part);
+  }
   const names = issue.queues.join(', ');
   // Match whole words, because a queue may be named "in".
   const at = names ? ` ${issue.what} `.search(new RegExp(` ${names.replaceAll('.', '\\.')}(?=:? )`)) : -1;

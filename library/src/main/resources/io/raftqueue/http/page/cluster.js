@@ -1,7 +1,7 @@
 import {h, reconcile, setAttr, setText} from './dom.js';
 import {chart} from './chart.js';
 import {dialog, openSendDialog, toast} from './dialogs.js';
-import {bytes, count, duration, millis, parseMillis, rate} from './format.js';
+import {bytes, count, duration, millis, parseMillis, pluralize, rate} from './format.js';
 import {queueTable} from './queues.js';
 import {login, queuePath, request} from './server.js';
 
@@ -28,8 +28,9 @@ export function clusterView(options, poller) {
     chart('Commit latency', [{name: 'mean', className: 'first', value: point => point.latency}], millis),
   ];
   const members = h('tbody', {});
+  const usage = h('span', {class: 'muted wide'});
   const nodes = h('section', {'aria-labelledby': 'nodes'},
-    h('div', {class: 'heading'}, h('h2', {id: 'nodes'}, 'Nodes')),
+    h('div', {class: 'heading'}, h('h2', {id: 'nodes'}, 'Nodes'), h('span', {class: 'gap'}), usage),
     h('table', {class: 'members'},
       h('thead', {}, h('tr', {}, ['Node', 'Role', 'Lag', 'Last contact', 'Disk', 'Raft address', ''].map((label, i) =>
         h('th', {scope: 'col', class: ['', '', 'number', 'number', 'wide', 'wide', 'wide'][i]}, label || h('span', {class: 'visually-hidden'}, 'Actions'))))),
@@ -60,6 +61,7 @@ export function clusterView(options, poller) {
         item.show(points);
       }
       nodes.hidden = !overview.members;
+      setText(usage, describeUsage(overview));
       const admin = overview.may.includes('admin');
       reconcile(members, overview.members ?? [], member => member.id, member => memberRow(member, poller),
         (row, member) => updateMember(row, member, overview, admin));
@@ -71,6 +73,17 @@ export function clusterView(options, poller) {
       queues.show(overview.queues);
     },
   };
+}
+
+/** Describes what the node that responded uses of the limits that all queues share. */
+function describeUsage({node, figures}) {
+  if (figures?.state_heap_bytes == null) {
+    return '';
+  }
+  const share = (used, limit) => limit == null ? bytes(used) : `${bytes(used)} of ${bytes(limit)}`;
+  return `${node}: heap ${share(figures.state_heap_bytes, figures.state_heap_limit_bytes)}`
+    + ` · disk ${share(figures.backlog_disk_bytes, figures.backlog_disk_limit_bytes)}`
+    + ` · ${pluralize(figures.http_connections ?? 0, 'connection')} · ${pluralize(figures.http_waits ?? 0, 'long poll')}`;
 }
 
 function memberRow(member, poller) {

@@ -11,7 +11,7 @@ import {movedList, searchUrl, searchView} from './search.js';
 import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
-import {heapRefusal, updateTag} from './tag.js';
+import {capacityRefusal, updateTag} from './tag.js';
 import {tenantsView} from './tenants.js';
 import {topicPanel} from './topics.js';
 
@@ -330,9 +330,12 @@ export function queueView(name, initialState, initialParams, poller, back) {
     redrives.update(roles.includes('admin'), state === 'dead');
     // The issues above the view name only the largest of the affected queues.
     const reported = poller.overview.troubles.some(issue => issue.kind.endsWith('-refused') && issue.queues.includes(name));
-    setText(refusal, reported ? '' : heapRefusal(stats) ?? '');
+    setText(refusal, reported ? '' : capacityRefusal(stats) ?? '');
     setText(pause, stats.paused ? 'Resume' : 'Pause');
     setText(facts, `${bytes(stats.bytes)} waiting`
+      + `${stats.diskBytes ? ` · ${bytes(stats.diskBytes)} of disk` : ''}`
+      + `${stats.heapBytes ? ` · ${bytes(stats.heapBytes)} of heap` : ''}`
+      + `${stats.waitingConsumers ? ` · ${pluralize(stats.waitingConsumers, 'idle consumer')}` : ''}`
       + `${stats.ready ? ` · oldest ${duration(parseMillis(stats.oldestAge))}` : ''}`
       + `${stats.blocked ? ` · ${count(stats.blocked)} blocked by their group` : ''}`
       + `${stats.heldBackBy ? ` · held back by ${stats.heldBackBy}` : ''}`

@@ -1,7 +1,7 @@
 // The table of queues. It is virtualized: only the visible rows are in the DOM.
 
 import {h, reconcile, setAttr, setText} from './dom.js';
-import {count, duration, parseMillis, pluralize, rate} from './format.js';
+import {bytes, count, duration, parseMillis, pluralize, rate} from './format.js';
 import {updateRedriveTag, updateTag} from './tag.js';
 
 const MARGIN = 12;
@@ -19,6 +19,9 @@ const COLUMNS = [
   numberColumn('in', 'Sent/s', queue => queue.in, rate, 'wide'),
   numberColumn('out', 'Done/s', queue => queue.out, rate, 'wide'),
   numberColumn('failing', 'Failed/s', queue => queue.failing, rate, 'wide failing'),
+  numberColumn('heap', 'Heap', queue => queue.heapBytes ?? 0, zeroAware(bytes), 'wide usage'),
+  numberColumn('disk', 'Disk', queue => queue.diskBytes ?? 0, zeroAware(bytes), 'wide usage'),
+  numberColumn('waiting', 'Waiters', queue => queue.waitingConsumers ?? 0, count, 'wide usage'),
 ];
 
 export function queueTable(options) {

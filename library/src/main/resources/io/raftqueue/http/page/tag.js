@@ -3,8 +3,11 @@
 import {setAttr, setText} from './dom.js';
 import {count} from './format.js';
 
-/** Returns why the node refuses requests of this queue for lack of heap, with the remedy, or null. */
-export function heapRefusal(queue) {
+/** Returns why the node refuses requests of this queue for lack of heap or disk space, with the remedy, or null. */
+export function capacityRefusal(queue) {
+  if (queue.diskRefused) {
+    return 'This queue has used up its share of the disk, so sends are refused. Consume or purge its messages, delete its dead letters, or free some space.';
+  }
   const refused = [queue.leasesRefused && 'new leases', queue.sendsRefused && 'sends with a delay, group, priority, name, tenant or key'].filter(Boolean);
   return refused.length === 0 ? null : `This queue has used up its share of the heap, so ${refused.join(', and ')} are refused. `
     + 'Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap.';
@@ -15,9 +18,9 @@ const topicTrouble = topic => topic?.blocking.length ? `topic blocked by ${topic
 
 /** Shows the most severe state of the queue. */
 export function updateTag(tag, queue) {
-  const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused ? 'sends refused' : queue.full ? 'full' : topicTrouble(queue.topic);
+  const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused || queue.diskRefused ? 'sends refused' : queue.full ? 'full' : topicTrouble(queue.topic);
   setText(tag, critical ?? (queue.topic ? 'topic' : queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : ''));
-  setAttr(tag, 'title', heapRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
+  setAttr(tag, 'title', capacityRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
   setAttr(tag, 'class', critical ? 'tag critical' : 'tag');
 }
 

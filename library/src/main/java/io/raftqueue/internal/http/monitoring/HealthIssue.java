@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.internal.text.Shortage;
 import java.util.List;
 
 /**
@@ -16,5 +17,10 @@ record HealthIssue(
         String kind, boolean critical, String description, String remedy, List<String> queues, long messageId) {
     static HealthIssue ofNode(String kind, boolean critical, String description, String remedy) {
         return new HealthIssue(kind, critical, description, remedy, List.of(), 0);
+    }
+
+    static HealthIssue of(Shortage shortage) {
+        return new HealthIssue(
+                shortage.kind(), shortage.refusing(), shortage.description(), shortage.remedy(), shortage.queues(), 0);
     }
 }

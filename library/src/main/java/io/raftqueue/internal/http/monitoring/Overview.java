@@ -13,6 +13,7 @@ import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.NodeLoad;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
             List<QueueStats> all = selectedQueue == null ? queues : node.queues();
             issues.addAll(NodeHealth.of(
                     status, all.stream().mapToLong(QueueStats::bytes).sum()));
+            node.load().shortages().forEach(shortage -> issues.add(HealthIssue.of(shortage)));
             if ("".equals(selectedQueue)) { // "queue status --watch" asks each further member only about itself
                 issues.addAll(TopicHealth.ofLocalConsumers(node, all));
             }
@@ -182,6 +184,13 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         if (refusesSends(queue)) {
             json.writeBooleanField("sendsRefused", true);
         }
+        NodeLoad.OfQueue load = node.load().of(queue.name());
+        writeIfPositive(json, "heapBytes", load.heapBytes());
+        writeIfPositive(json, "diskBytes", load.diskBytes());
+        writeIfPositive(json, "waitingConsumers", load.waitingConsumers());
+        if (load.diskRefused()) {
+            json.writeBooleanField("diskRefused", true);
+        }
         String heldBackBy = diagnostics.of(queue).heldBackBy();
         if (heldBackBy != null) {
             json.writeStringField("heldBackBy", heldBackBy);
@@ -190,6 +199,13 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
             json.writeBooleanField("usesTenants", true);
         }
         writeRedrives(json, node.runningRedrives(queue.name()));
+    }
+
+    /** Keeps the response small for thousands of idle queues. */
+    private static void writeIfPositive(JsonGenerator json, String name, long value) throws IOException {
+        if (value > 0) {
+            json.writeNumberField(name, value);
+        }
     }
 
     /** Leaves out the filters, which may be long. */

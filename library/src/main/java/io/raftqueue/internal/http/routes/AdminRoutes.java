@@ -132,7 +132,13 @@ record AdminRoutes(InternalNode node, InFlightRequests inFlight, AccessControl a
                 .append('\n');
     }
 
+    /** Tells the node what the clients of this server hold, for its figures and its MBean. */
+    static void reportLoad(InternalNode node, InFlightRequests server) {
+        node.load().report(server, server.usage());
+    }
+
     private CompletableFuture<Response> metrics(Call call) {
+        reportLoad(node, inFlight);
         var exporter = new PrometheusExporter(node, inFlight.responseCounts(), accessControl.insecureRequests());
         Gzip gzip = Gzip.isAcceptedBy(call) ? new Gzip() : null;
         return reports.stream(call, PROMETHEUS, gzip, node::queues, exporter::pieces)

@@ -23,6 +23,7 @@ public record RestApi(InternalNode node) implements Protocol {
         if (clients != null) {
             clients.verifyPutBacks();
         }
+        server.scheduler().every(1, () -> AdminRoutes.reportLoad(node, server.inFlight()));
         var recent = new StatsHistory(node, System::nanoTime);
         var diagnostics = new QueueDiagnostics(node, System::nanoTime);
         new WebUiRoutes(new Overview(node, recent, diagnostics), reports).addTo(routes);

@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.internal.heap.ConnectionUsage;
 import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.http.Problem;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import java.util.function.Consumer;
  * of each limit, so that other requests still pass, and a lone queue gets three quarters. Thread-safe.
  */
 final class WaitShares {
-    private static final ShareRule RULE = new ShareRule(6);
+    private static final ShareRule RULE = ConnectionUsage.WAIT_RULE;
 
     /** Waits are counted in eighths, so that small limits are divided without rounding. */
     private static final long EIGHTHS = 8;

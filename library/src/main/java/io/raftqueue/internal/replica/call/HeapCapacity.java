@@ -343,14 +343,14 @@ public final class HeapCapacity implements AutoCloseable {
                         + " tenant, set tenantMaxMessages, or give all nodes more heap");
     }
 
-    /** The queues themselves, apart from their content, count as one user. */
+    /** The queues themselves, apart from their content, count as one user. It has the higher limit, so that a full queue prevents no new one. */
     private @Nullable OverloadedException creationRejection(Set<String> queues) {
         long pending = (long) HeapUsage.QUEUE_BYTES * newQueues.size();
         List<String> missing = queues.stream()
                 .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
                 .toList();
         if ((long) HeapUsage.QUEUE_BYTES * missing.size()
-                <= roomOfQueues(usage.fixed() + pending, shares.pending() + pending, false)) {
+                <= roomOfQueues(usage.fixed() + pending, shares.pending() + pending, true)) {
             return null;
         }
         return new OverloadedException(
@@ -397,11 +397,13 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Returns a description for operators, or null while enough heap is left. */
     public @Nullable Shortage shortage() {
+        String voter = smallestVoter == null ? "" : " on " + smallestVoter + ", the smallest voter";
+        String fixed = usage.fixed() < used() / 4 ? "" : "; the queues themselves take " + ByteText.of(usage.fixed());
         return shares.shortage(
                 "heap",
                 used(),
                 limit(),
-                smallestVoter == null ? "" : " on " + smallestVoter + ", the smallest voter",
+                voter + fixed,
                 "Consume or purge their messages, requeue or delete dead letters, shorten deduplicationWindow, or give all nodes more heap.");
     }
 

@@ -310,9 +310,10 @@ final class Shares {
                 && (used < limit / 2 || refusals.keySet().stream().noneMatch(this::refuses))) {
             return null;
         }
-        // A queue with a hundredth of the bytes explains nothing.
-        List<Holding> named =
-                largest().stream().filter(each -> each.bytes() > used / 100).toList();
+
+        List<Holding> named = largest().stream()
+                .filter(each -> Shortage.standsOut(each.bytes(), used))
+                .toList();
         boolean refusing = Stream.concat(largest().stream().map(Holding::user), refusals.keySet().stream())
                 .anyMatch(this::refuses);
         String users = named.isEmpty()
@@ -322,7 +323,8 @@ final class Shares {
                 name + "-short",
                 refusing,
                 "The " + name + (refusing ? " is short: " : " is filling up: ") + users + ". In all, "
-                        + ByteText.of(used) + " of " + ByteText.of(limit) + " are used" + note
+                        + ByteText.of(used) + " are used, " + (used > limit ? "beyond" : "of") + " a limit of "
+                        + ByteText.of(limit) + note
                         + (refusing ? "; sends of the largest are refused" : ""),
                 remedy,
                 named.stream().map(each -> each.user().queue()).toList());

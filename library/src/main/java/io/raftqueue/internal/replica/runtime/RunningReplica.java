@@ -19,6 +19,7 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
@@ -44,8 +45,10 @@ import io.raftqueue.internal.replica.status.DropMonitor;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.replica.status.ShortageMonitor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.Shortage;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -98,6 +101,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor(this::largestTenants);
     private final DropMonitor drops = new DropMonitor();
+    private final ShortageMonitor shortageLog = new ShortageMonitor();
     private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
 
     /** Confined to the thread of the event log. */
@@ -172,6 +176,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         fullQueues.check(status, changes.changed(), now);
         drops.check(status.ready(), changes.changed(), now);
         deadLetters.check(status, changes.changed(), now);
+        shortageLog.check(shortages(), now);
         monitoredVersion = changes.version();
     }
 
@@ -422,6 +427,21 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public boolean refusesSends(String queue) {
         return core.refusesSends(queue);
+    }
+
+    @Override
+    public boolean refusesSendsForDisk(String queue) {
+        return core.refusesSendsForDisk(queue);
+    }
+
+    @Override
+    public QueueUsage usage(String queue) {
+        return core.usage(queue);
+    }
+
+    @Override
+    public List<Shortage> shortages() {
+        return published.view().usage().shortages();
     }
 
     @Override

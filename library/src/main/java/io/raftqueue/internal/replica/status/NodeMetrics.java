@@ -137,6 +137,14 @@ final class NodeMetrics {
         put(values, NodeFigure.SENDS_REFUSED, f.disks().storageFull() ? 1 : 0);
         put(values, NodeFigure.PENDING_REQUESTS, f.activity().pending());
         put(values, NodeFigure.LEADER_CHANGES, leaderChanges);
+        put(values, NodeFigure.STATE_HEAP_BYTES, f.usage().heap());
+        put(values, NodeFigure.STATE_HEAP_LIMIT_BYTES, f.usage().heapLimit());
+        put(values, NodeFigure.BACKLOG_DISK_BYTES, f.usage().disk());
+        put(values, NodeFigure.QUEUES, f.usage().queues());
+        put(values, NodeFigure.QUEUES_LIMIT, f.usage().queueLimit());
+        if (f.usage().diskLimit() >= 0) {
+            put(values, NodeFigure.BACKLOG_DISK_LIMIT_BYTES, f.usage().diskLimit());
+        }
         NodeTls tls = source.network().tls();
         if (tls != null) {
             put(values, NodeFigure.CERTIFICATE_DAYS_LEFT, tls.daysLeft());

@@ -144,7 +144,9 @@ class HeapCapacityTest {
         }
         assertThat(sent).isBetween(3_000, 8_000);
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
-        assertThat(isRejected(sendDelayed())).as("both together").isTrue();
+        assertThat(isRejected(new SendingCommand.SendEach("q", Collections.nCopies(3, delayed()))))
+                .as("delayed messages that take more than a key")
+                .isTrue();
         assertThat(isRejected(lease())).isFalse();
         assertUnharmed("healthy");
     }
