@@ -14,8 +14,10 @@ import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -43,6 +45,9 @@ final class Queues {
 
     /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, QueueData> byName = new TreeMap<>();
+
+    /** The same queues. Every command looks one up, which among thousands is several times faster by hash. Never iterated. */
+    private final Map<String, QueueData> byHash = new LinkedHashMap<>();
 
     /** The queues that have a due time. Like the next three fields, up to date after each batch. */
     private final TreeSet<QueueData> byDue = new TreeSet<>(
@@ -157,7 +162,7 @@ final class Queues {
 
     @Nullable
     QueueData find(String name) {
-        return byName.get(name);
+        return byHash.get(name);
     }
 
     Collection<QueueData> all() {
@@ -442,6 +447,7 @@ final class Queues {
             QueueData queue = QueueDataCodec.read(in, name, queues, interim);
             queue.tracked.setRules(queues.rules);
             queues.byName.put(name, queue);
+            queues.byHash.put(name, queue);
             queues.sends.keys.onSettings(queue);
             queues.reindex(queue);
             previous = name;
@@ -470,6 +476,7 @@ final class Queues {
         long created = rules.has(Rule.RECORDS_CREATION) ? Math.max(0, epochMillis) : 0;
         long idSalt = rules.has(Rule.SALTS_MESSAGE_IDS) ? idSalt(creator, created) : 0;
         queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), created, created, idSalt));
+        byHash.put(name, queue);
         byName.put(name, queue);
         onCountChanged();
         return queue;
@@ -488,6 +495,7 @@ final class Queues {
     void delete(QueueData queue, ChangeRuns runs) {
         idFloor = Math.max(idFloor, queue.nextId());
         byName.remove(queue.name());
+        byHash.remove(queue.name());
         onCountChanged();
         byDue.remove(queue);
         moveSources.remove(queue.name());

@@ -83,11 +83,11 @@ class CapacityScenariosTest {
     void laggingMemberRecognizesAKeyThatItHasNotAppliedYet() {
         SimulatedMember lagging = scenario.followers().get(0);
         restart(lagging, SMALL_HEAP);
-        Command send = keyed(700);
+        Command send = keyed(900);
         scenario.network = (to, message) -> to != lagging;
         Result first = scenario.awaitResult(submit(scenario.leader(), send));
 
-        var other = submit(lagging, keyed(700));
+        var other = submit(lagging, keyed(900));
         var retry = submit(lagging, send);
         scenario.step();
         scenario.network = (to, message) -> true;

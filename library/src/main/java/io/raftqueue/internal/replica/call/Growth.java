@@ -15,6 +15,7 @@ import io.raftqueue.internal.command.SubscriberStats;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** An estimate of what a command will add to the state, made before it is proposed. The state itself is measured. */
@@ -28,6 +29,13 @@ public final class Growth {
     private static final long NAME_BYTES = 48;
     private static final long KEY_BYTES = 72;
 
+    /** The name and the counts of a tenant that a queue does not have yet. */
+    private static final long NEW_TENANT_BYTES = 96;
+
+    // The first pages of a queue's tables, and of those of its tenants, which take as much as dozens of messages.
+    private static final long TABLES_BYTES = 1_500;
+    private static final long TENANT_TABLES_BYTES = 3_500;
+
     final Demand heap = new Demand();
 
     /** Its bytes are the encoded size of the command, or 0 if it stores no new message. */
@@ -35,6 +43,9 @@ public final class Growth {
 
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
+
+    /** The queues for whose first tables {@link #heap} has room. */
+    Set<String> newTables = Set.of();
 
     private boolean mayBeRetry;
     private long copies;
@@ -70,8 +81,30 @@ public final class Growth {
         } else if (command.needsDiskSpace()) {
             growth.addBodies(command, queues);
         }
+        // Any tenant may be new to any queue, but no more of them than there are messages.
+        growth.heap.bytes += NEW_TENANT_BYTES
+                * Math.min(
+                        (long) growth.namedTenants() * growth.heap.queues.size(),
+                        growth.heap.bytes / (MESSAGE_BYTES + TENANT_BYTES));
         growth.disk.bytes = growth.disk.queues.isEmpty() ? 0 : CommandCodec.encodedSize(submitted);
         return growth;
+    }
+
+    private int namedTenants() {
+        return heap.tenants.size() - (heap.tenants.contains("") ? 1 : 0);
+    }
+
+    /** Adds the tables of the queues that get their first tracked message or key. Called on the Raft thread. */
+    void addTables(Predicate<String> hasNone) {
+        if (heap.bytes == 0 || heap.tenants.isEmpty()) {
+            return;
+        }
+        for (String queue : heap.queues) {
+            if (hasNone.test(queue) && !newTables.contains(queue)) {
+                newTables = Demand.with(newTables, queue);
+                heap.bytes += TABLES_BYTES + (namedTenants() > 0 ? TENANT_TABLES_BYTES : 0);
+            }
+        }
     }
 
     private @Nullable ReplicatedQueueStats findOrCreate(
@@ -195,5 +228,9 @@ public final class Growth {
     /** Whether the command has a key, a retry id or an ack, by which the state could know it. */
     public boolean mayBeRetry() {
         return mayBeRetry;
+    }
+
+    boolean createsAny() {
+        return !newQueues.isEmpty() || !newTables.isEmpty();
     }
 }

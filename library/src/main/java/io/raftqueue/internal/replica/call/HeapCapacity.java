@@ -92,6 +92,9 @@ public final class HeapCapacity implements AutoCloseable {
     /** The queues that admitted commands are about to create. */
     private final Set<String> newQueues = new HashSet<>();
 
+    /** Likewise the queues that are about to get their first tables. */
+    private final Set<String> newTables = new HashSet<>();
+
     private volatile HeapUsage usage = new HeapUsage(0, 0, 0);
     private volatile long logIndexBytes;
 
@@ -156,9 +159,9 @@ public final class HeapCapacity implements AutoCloseable {
         return state.used();
     }
 
-    /** Returns the smallest heap whose reserve would still hold the state. */
+    /** Returns the smallest heap whose budget would hold the state. Leases may take the state beyond the lower limits. */
     public long neededHeap() {
-        return (long) ((double) state.used() * ownLimits.heap() / ownLimits.stateWithReserve());
+        return (long) ((double) state.used() * ownLimits.heap() / ownLimits.budget());
     }
 
     /** Returns the bytes from which the largest queues are refused. Thread-safe. */
@@ -303,6 +306,7 @@ public final class HeapCapacity implements AutoCloseable {
             return growth.bytes() == 0 ? null : leaseRejection(command.queue(), growth.heap);
         }
         boolean drains = command instanceof SendingCommand.AckAndSend;
+        growth.addTables(this::needsTables);
         Shares.Holding excess = shares.excess(command.queue(), growth.heap, drains);
         if (excess != null) {
             return sendRejection(excess, growth.heap);
@@ -316,6 +320,11 @@ public final class HeapCapacity implements AutoCloseable {
         }
         OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
         return ofCreation != null ? ofCreation : indexRejection(growth.disk);
+    }
+
+    private boolean needsTables(String queue) {
+        QueueUsage held = usages.of(queue);
+        return held.trackedMessages() == 0 && held.keyHeap() == 0 && !newTables.contains(queue);
     }
 
     private OverloadedException sendRejection(Shares.Holding excess, Demand demand) {
@@ -386,13 +395,19 @@ public final class HeapCapacity implements AutoCloseable {
     /** Counts what an admitted command will add, until {@link #release}. */
     public void reserve(Growth growth) {
         shares.reserve(growth.heap);
-        newQueues.addAll(growth.newQueues);
+        if (growth.createsAny()) {
+            newQueues.addAll(growth.newQueues);
+            newTables.addAll(growth.newTables);
+        }
     }
 
     /** Called when the command was applied, or never will be. */
     public void release(Growth growth) {
         shares.release(growth.heap);
-        growth.newQueues.forEach(newQueues::remove);
+        if (growth.createsAny()) {
+            growth.newQueues.forEach(newQueues::remove);
+            growth.newTables.forEach(newTables::remove);
+        }
     }
 
     /** Returns a description for operators, or null while enough heap is left. */

@@ -21,8 +21,10 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
+import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.ReservedHeaders;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -790,5 +792,28 @@ class HeapCapacityTest {
         assertThat(capacity.shortage().queues()).containsExactly("t");
         fillWithDelayed("t");
         assertThat(capacity.shortage().refusing()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void firstSendsToManyEmptyQueuesTakeNoMoreThanWasReserved(boolean withTenants) {
+        int queues = 380_000 / HeapUsage.QUEUE_BYTES;
+        IntStream.range(0, queues).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
+        capacity.refresh(state);
+        List<Command> admitted = new ArrayList<>();
+        for (int queue = 0; queue < queues; queue++) {
+            Command send = new SendingCommand.SendEach("q" + queue, List.of(withTenants ? ofTenant("a") : delayed()));
+            Growth growth = Growth.of(send, state::stats);
+            if (capacity.rejection(send, growth) == null) {
+                capacity.reserve(growth);
+                admitted.add(send);
+            }
+        }
+
+        admitted.forEach(this::apply);
+
+        capacity.refresh(state);
+        assertThat(admitted).isNotEmpty();
+        assertThat(capacity.used()).isLessThanOrEqualTo(600_000 / 16 * 11);
     }
 }
