@@ -103,8 +103,13 @@ final class Applier {
         if (hasBacklog()) {
             try {
                 applyBacklog();
-            } catch (OutOfMemoryError e) {
-                failIfStoredStateIsTooLarge(e);
+            } catch (VirtualMachineError e) {
+                // The JDK wraps the error in an InternalError if it strikes while a message digest is created.
+                for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                    if (cause instanceof OutOfMemoryError full) {
+                        failIfStoredStateIsTooLarge(full);
+                    }
+                }
                 throw e;
             }
         }

@@ -86,7 +86,10 @@ final class HeapForecast {
      */
     IllegalStateException failure(long done, long held, long others, OutOfMemoryError cause) {
         long expected = (long) ((double) held * end / Math.max(1, Math.min(done, end)));
-        return new IllegalStateException(advice(done, expected, others), cause);
+        String advice = advice(done, expected, others);
+        // Another thread may have run out of memory first, and then its error is reported as the cause of the stop.
+        LOG.error("{}", advice);
+        return new IllegalStateException(advice, cause);
     }
 
     /** A node accepts no more tracked messages once its state takes half of the heap, hence twice the state. */
