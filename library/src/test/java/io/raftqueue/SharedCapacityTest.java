@@ -83,7 +83,7 @@ class SharedCapacityTest {
                     new ConnectionUsage(857, 2_000, 857, 1_750, 0, 8_570, 10_000, Map.of("jobs", 856, "mails", 1)));
 
             assertThat((String) attribute("type=Node", "Alerts"))
-                    .startsWith("Long polls are short: queue jobs has 856. In all, 857 of at most 1,000");
+                    .startsWith("Too many long polls: queue jobs has 856. In all, 857 of at most 1,000");
             assertThat(attribute("type=Node", "HttpConnections")).isEqualTo(857L);
         }
     }

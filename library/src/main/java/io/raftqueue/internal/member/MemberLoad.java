@@ -99,8 +99,8 @@ final class MemberLoad implements NodeLoad {
                 refusing,
                 String.format(
                         Locale.ROOT,
-                        "Long polls are %s: %s. In all, %,d of at most %,d wait on %s%s",
-                        refusing ? "short" : "filling up",
+                        "%s long polls: %s. In all, %,d of at most %,d wait on %s%s",
+                        refusing ? "Too many" : "Many",
                         users,
                         server.waiting(),
                         limit,

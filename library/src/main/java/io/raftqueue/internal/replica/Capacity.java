@@ -24,7 +24,7 @@ final class Capacity {
     private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long DESCRIBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    final QueueUsages usages = new QueueUsages();
+    final QueueUsages usages;
     final HeapCapacity heap;
     final DiskCapacity disk;
 
@@ -45,6 +45,7 @@ final class Capacity {
         this.membership = membership;
         this.state = state;
         this.watch = watch;
+        this.usages = new QueueUsages(state::get);
         this.heap = new HeapCapacity(env.heap(), usages, env.nanoTime());
         this.disk = new DiskCapacity(usages, env.nanoTime());
         this.refreshAt = env.nanoTime().getAsLong();
@@ -53,7 +54,7 @@ final class Capacity {
 
     /** Called when entries of this size were applied, or with 0 when a snapshot was loaded. */
     void onApplied(long bytes) {
-        heap.measure(state.get());
+        heap.measure();
         disk.onApplied(state.hasReplayedLog() ? bytes : 0); // the free space reflects old entries already
     }
 
@@ -80,7 +81,7 @@ final class Capacity {
             MemberHeaps.Voter smallest = membership.heaps().smallestVoter(members);
             heap.setSmallestVoter(smallest.id(), smallest.heap());
             heap.setLogIndexBytes(env.log().indexBytes());
-            heap.refresh(state.get());
+            heap.refresh();
             disk.refresh(members.voters().stream().map(Member::incarnation).toList());
         }
         if (now - describeAt >= 0) {

@@ -127,17 +127,18 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Measures what has changed in the state. */
-    public void measure(QueueState now) {
-        usages.measure(now);
+    public void measure() {
+        QueueState now = usages.state();
+        usages.measure();
         usage = now.heapUsage();
         state.add(charged(usage.ofQueues() + usage.shared()) + usage.fixed() + logIndexBytes - state.used());
         outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
     }
 
     /** Like {@link #measure}, and also asks the JVM, which is too slow to do for each entry. */
-    public void refresh(QueueState now) {
+    public void refresh() {
         shares.forgetOldRefusals();
-        measure(now);
+        measure();
         heapShort =
                 state.used() > ownLimits.stateInShortHeap() && state.budget().isHeapShort();
     }

@@ -3,12 +3,14 @@ package io.raftqueue.internal.replica.call;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.Shortage;
+import java.lang.ref.WeakReference;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,16 +19,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueUsages {
     private final Map<String, QueueUsage> byQueue = new ConcurrentHashMap<>();
-    private QueueState state = new QueueState();
+    private final Supplier<QueueState> state;
+
+    /** Weak, because a heap may have no room for the old state while a snapshot is loaded. */
+    private WeakReference<QueueState> measured = new WeakReference<>(null);
+
     private volatile long diskBytes;
 
     private int describedCount;
     private String commonestNames = "";
 
+    public QueueUsages(Supplier<QueueState> state) {
+        this.state = state;
+    }
+
     /** Reads the queues that have changed. A snapshot may have replaced the state. */
-    void measure(QueueState now) {
-        if (now != state) {
-            state = now;
+    void measure() {
+        QueueState now = state();
+        if (!measured.refersTo(now)) {
+            measured = new WeakReference<>(now);
             byQueue.keySet().forEach(this::measure);
         }
         now.pollChangedUsage().forEach(this::measure);
@@ -34,7 +45,7 @@ public final class QueueUsages {
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // there is one writer
     private void measure(String queue) {
-        QueueUsage now = state.usage(queue);
+        QueueUsage now = state().usage(queue);
         QueueUsage before = now == null ? byQueue.remove(queue) : byQueue.put(queue, now);
         diskBytes += (now == null ? 0 : now.disk()) - (before == null ? 0 : before.disk());
     }
@@ -52,22 +63,21 @@ public final class QueueUsages {
         return diskBytes;
     }
 
-    /** Returns the state that was measured last. */
     QueueState state() {
-        return state;
+        return state.get();
     }
 
     /** Describes the number of queues for operators, or returns null while it is far from the limit. */
     public @Nullable Shortage shortageOfQueues() {
         int count = byQueue.size();
-        if (!Shortage.isNear(count, state.maxQueues())) {
+        if (!Shortage.isNear(count, state().maxQueues())) {
             return null;
         }
         if (count != describedCount) {
             describedCount = count;
             commonestNames = describeCommonestNames();
         }
-        boolean full = count >= state.maxQueues();
+        boolean full = count >= state().maxQueues();
         return new Shortage(
                 "queues-short",
                 full,
@@ -75,7 +85,7 @@ public final class QueueUsages {
                         Locale.ROOT,
                         "There are %,d of at most %,d queues%s%s",
                         count,
-                        state.maxQueues(),
+                        state().maxQueues(),
                         commonestNames,
                         full ? "; new ones are refused" : ""),
                 "Delete unused queues. Tenants or groups can keep messages apart within one queue.",

@@ -47,7 +47,9 @@ class HeapCapacityTest {
     private long retainedHeap;
     private long garbage;
     private HeapCapacity capacity = new HeapCapacity(
-            new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0), new QueueUsages(), () -> 0);
+            new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0),
+            new QueueUsages(() -> this.state),
+            () -> 0);
     private QueueState state = new QueueState();
     private long serial;
     private long time;
@@ -118,7 +120,7 @@ class HeapCapacityTest {
     void limitedNodeBehavesAsOnASmallerHeap() {
         var whole = new HeapBudget(1L << 30);
         long free = whole.free();
-        capacity = new HeapCapacity(whole.limitedTo(600_000), new QueueUsages(), () -> 0);
+        capacity = new HeapCapacity(whole.limitedTo(600_000), new QueueUsages(() -> this.state), () -> 0);
 
         assertThat(fillWithDelayed("q")).isBetween(12_000, 50_000);
 
@@ -201,7 +203,7 @@ class HeapCapacityTest {
         assertThat(capacity.refusesSends("q", "small")).isFalse();
 
         apply(new PurgeTenant("q", "large", Long.MAX_VALUE, PurgeTenant.MAX_MESSAGES));
-        capacity.refresh(state);
+        capacity.refresh();
         assertThat(capacity.refusesSends("q", "large")).isFalse();
     }
 
@@ -354,7 +356,7 @@ class HeapCapacityTest {
         assertThat(capacity.refusesSends("healthy")).isFalse();
 
         apply(new Command.DeleteQueue("q"));
-        capacity.refresh(state);
+        capacity.refresh();
         assertThat(capacity.refusesSends("q")).isFalse();
     }
 
@@ -556,7 +558,7 @@ class HeapCapacityTest {
     }
 
     private RaftQueueException rejection(Command command) {
-        capacity.refresh(state);
+        capacity.refresh();
         return capacity.rejection(command, Growth.of(command, state::stats));
     }
 
@@ -592,20 +594,20 @@ class HeapCapacityTest {
 
     @Test
     void aRefusedBatchOfATenantIsReportedForAMinute() {
-        capacity =
-                new HeapCapacity(new HeapBudget(600_000, () -> 0, () -> {}), new QueueUsages(), () -> time * 1_000_000);
+        capacity = new HeapCapacity(
+                new HeapBudget(600_000, () -> 0, () -> {}), new QueueUsages(() -> this.state), () -> time * 1_000_000);
         fillWithTenant("large", 1_000);
         assertThat(capacity.refusesSends("q", "large")).isTrue();
 
         time += 60_001;
-        capacity.refresh(state);
+        capacity.refresh();
         assertThat(capacity.refusesSends("q", "large")).isFalse();
     }
 
     @Test
     void aLeaseAmongTenantsIsNotRestrictedWhileThereIsRoom() {
         apply(sendAs("small", 1));
-        capacity.refresh(state);
+        capacity.refresh();
 
         assertThat(capacity.restrict(lease(), state::stats)).isEqualTo(lease());
     }
@@ -625,11 +627,11 @@ class HeapCapacityTest {
     void outcomesAreChargedToTheHeapUntilTheNodeCloses() {
         var budget = new HeapBudget(600_000);
         long free = budget.free();
-        capacity = new HeapCapacity(budget, new QueueUsages(), () -> 0);
+        capacity = new HeapCapacity(budget, new QueueUsages(() -> this.state), () -> 0);
         apply(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 1_000L)));
         apply(new Command.Send("q", PLAIN));
         apply(new Command.Take("q", 1));
-        capacity.refresh(state);
+        capacity.refresh();
         assertThat(free - budget.free() - capacity.used())
                 .isPositive()
                 .isEqualTo(state.outcomeBudget().heapBytes());
@@ -702,7 +704,7 @@ class HeapCapacityTest {
         assertThat(isRejected(keyed("other", 0))).isTrue();
 
         while (state.stats("q").depth() > 0) {
-            capacity.refresh(state);
+            capacity.refresh();
             Command restricted = capacity.restrict(lease(), state::stats);
             assertThat(rejection(restricted)).isNull();
             var leased = (Result.Leased) apply(restricted);
@@ -720,7 +722,7 @@ class HeapCapacityTest {
         failUntilRejected("q", NackType.REJECT);
         apply(new Command.Take("q", 100));
         apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
-        capacity.refresh(state);
+        capacity.refresh();
         Command restricted = capacity.restrict(lease(), state::stats);
 
         apply(new Command.SendAll("q", Collections.nCopies(100, PLAIN)));
@@ -799,7 +801,7 @@ class HeapCapacityTest {
     void firstSendsToManyEmptyQueuesTakeNoMoreThanWasReserved(boolean withTenants) {
         int queues = 380_000 / HeapUsage.QUEUE_BYTES;
         IntStream.range(0, queues).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
-        capacity.refresh(state);
+        capacity.refresh();
         List<Command> admitted = new ArrayList<>();
         for (int queue = 0; queue < queues; queue++) {
             Command send = new SendingCommand.SendEach("q" + queue, List.of(withTenants ? ofTenant("a") : delayed()));
@@ -812,7 +814,7 @@ class HeapCapacityTest {
 
         admitted.forEach(this::apply);
 
-        capacity.refresh(state);
+        capacity.refresh();
         assertThat(admitted).isNotEmpty();
         assertThat(capacity.used()).isLessThanOrEqualTo(600_000 / 16 * 11);
     }

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 class QueueUsagesTest {
     private static final MessageBody BODY = new MessageBody(new byte[1_000], "", Map.of(), 0, null);
 
-    private final QueueState state = new QueueState(10);
-    private final QueueUsages usages = new QueueUsages();
+    private QueueState state = new QueueState(10);
+    private final QueueUsages usages = new QueueUsages(() -> state);
     private long serial;
 
     private void apply(Command command) {
         serial++;
         state.apply(serial, 0, new CommandBatch(new UUID(1, 1), 1, serial, List.of(command)), Changes.NONE);
-        usages.measure(state);
+        usages.measure();
     }
 
     @Test
@@ -48,7 +48,8 @@ class QueueUsagesTest {
         apply(new Command.DeleteQueue("old"));
         assertThat(usages.diskBytes()).isEqualTo(2 * one);
 
-        usages.measure(QueueState.restore(snapshot));
+        state = QueueState.restore(snapshot);
+        usages.measure();
 
         assertThat(usages.all()).containsOnlyKeys("old");
         assertThat(usages.diskBytes()).isEqualTo(one).isGreaterThan(1_000);
