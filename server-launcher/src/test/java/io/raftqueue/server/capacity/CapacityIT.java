@@ -2,13 +2,17 @@ package io.raftqueue.server.capacity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fixed shapes of the capacity test. {@link CapacitySeedsIT} runs random ones. */
@@ -42,7 +46,7 @@ class CapacityIT {
     void manyTenantsFillTheHeapBesideEveryKindOfConnection() throws Exception {
         assertKeepsInvariantsAtLimit(
                 "BALLAST=66 TENANTS=30 KEYED=1 BATCH=100 WIDE_WORKERS=400 CROWD_FIRST=1 IDLE=500 POLLING=1000"
-                        + " SQS_POLLING=100 CLIENT_POLLING=100 STALLED_HEAD=300 STALLED_UPLOAD=300 NOT_READING=20");
+                        + " SQS_POLLING=100 CLIENT_POLLING=100 STALLED_HEAD=300 STALLED_UPLOAD=300 NOT_READING=20 IDLE_AFTER_READING=20");
     }
 
     @Test
@@ -110,10 +114,37 @@ class CapacityIT {
                 "STALLED_HEAD=4000",
                 "STALLED_UPLOAD=4900",
                 "NOT_READING=400",
+                "IDLE_AFTER_READING=400",
                 "TLS=1 POLLING=2000"
             })
     void connectionsAreCharged(String connections) throws Exception {
         assertKeepsInvariants("MAX_COPIES=1000 " + connections);
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource({
+        "Delayed, DELAYED=1",
+        "Messages with a tenant, TENANTS=10",
+        "Grouped messages, GROUPS=100",
+        "Named messages, NAMED=1",
+        "Idempotency keys, KEYED=1"
+    })
+    void theManualProvidesEnoughHeap(String row, String options) throws Exception {
+        Matcher megabytesPerMillion = Pattern.compile("\\| " + row + "[^|]*\\| (\\d+) MB")
+                .matcher(Files.readString(Path.of("../library/docs/limits.md")));
+        assertThat(megabytesPerMillion.find()).isTrue();
+        long documented = (Long.parseLong(megabytesPerMillion.group(1)) << 20) / 1_000_000; // -Xmx counts in MiB
+
+        assertThat(assertKeepsInvariants("MAX_COPIES=80000 " + options).heapPerMessage())
+                .isBetween(documented / 2, documented);
+    }
+
+    /** Exact sizes take heap, and so do the gaps that urgent messages leave among the others. */
+    @Test
+    @Tag("slow")
+    void urgentMessagesLeaveQueuesWithExactSizes() throws Exception {
+        assertKeepsInvariants("STRICT_QUEUES=1 QUEUES=4 PRIORITIZED=2 CONSUMED=50 MAX_COPIES=400000");
     }
 
     @Test

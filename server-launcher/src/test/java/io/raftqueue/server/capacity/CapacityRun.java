@@ -27,9 +27,13 @@ final class CapacityRun {
     private Neighbors neighbors;
     private Producer producer;
     private Map<Server, HeapSample> withEmptyQueues;
+    private long heapPerMessage;
 
-    /** @param reachedLimit whether a queue or tenant was refused before the bound of work */
-    record Result(List<String> violations, boolean reachedLimit) {}
+    /**
+     * @param reachedLimit whether a queue or tenant was refused before the bound of work
+     * @param heapPerMessage the bytes to provide for each message that was sent, as in the table of limits.md
+     */
+    record Result(List<String> violations, boolean reachedLimit, long heapPerMessage) {}
 
     private CapacityRun(Shape shape, Cluster cluster) {
         this.shape = shape;
@@ -57,7 +61,7 @@ final class CapacityRun {
                         .toSeconds(),
                 ownCpu().minus(cpuBefore).toSeconds());
         run.violations.list().forEach(violation -> System.out.println("violated: " + violation));
-        return new Result(run.violations.list(), run.refusals.reachedLimit());
+        return new Result(run.violations.list(), run.refusals.reachedLimit(), run.heapPerMessage);
     }
 
     private static Duration ownCpu() {
@@ -131,7 +135,11 @@ final class CapacityRun {
                 server.ask(Probe.Action.COMPACT);
             }
         }
-        heap.checkGrowth("compacted messages and vanished connections", small);
+        HeapSample filled = heap.checkGrowth("compacted messages and vanished connections", small)
+                .get(cluster.first());
+        heapPerMessage =
+                (filled.heapToProvide() - withEmptyQueues.get(cluster.first()).heapToProvide())
+                        / Math.max(1, producer.copies());
     }
 
     private void drain() throws IOException {

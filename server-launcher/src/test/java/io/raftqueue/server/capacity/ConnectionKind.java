@@ -15,7 +15,9 @@ enum ConnectionKind implements Dimension {
     /** Most of the bodies are just small enough to escape the limit for large ones. */
     STALLED_UPLOAD,
     /** Asks for more than the sockets can buffer, in small responses or in a large one. */
-    NOT_READING;
+    NOT_READING,
+    /** Reads a large response, and then stays open. */
+    IDLE_AFTER_READING;
 
     static final int LIMIT = 16_384;
 
@@ -24,6 +26,7 @@ enum ConnectionKind implements Dimension {
         String empty = "/queues/" + Crowd.EMPTY_QUEUE;
         return switch (this) {
             case IDLE -> Wire.request("GET /livez");
+            case IDLE_AFTER_READING -> Wire.request("GET /queues/" + Crowd.BROWSED_QUEUE + "/messages?limit=100");
             case POLLING -> Wire.request("POST " + empty + "/lease?wait=10m&consumer=" + shape.workerName(n));
             case SQS_POLLING ->
                 Wire.request(
@@ -56,8 +59,8 @@ enum ConnectionKind implements Dimension {
         };
     }
 
-    /** A connection that does not read costs the server as much work as many others. */
+    /** A large response costs the server as much work as many connections. */
     int affordable() {
-        return this == NOT_READING ? 400 : LIMIT;
+        return this == NOT_READING || this == IDLE_AFTER_READING ? 400 : LIMIT;
     }
 }

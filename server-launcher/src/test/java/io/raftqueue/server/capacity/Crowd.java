@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,10 @@ final class Crowd implements AutoCloseable {
     /** Fewer than the server's backlog of connections, beyond which the kernel makes a client wait for a second. */
     private static final int BURST = 500;
 
+    private static final int BROWSED_MESSAGES = 20;
+    private static final int BROWSED_BYTES = 20_000;
+    private static final byte[] OK = Wire.bytes("HTTP/1.1 200");
+
     private final Wire wire;
     private final List<Socket> sockets = new ArrayList<>();
 
@@ -37,23 +42,28 @@ final class Crowd implements AutoCloseable {
 
     static void createQueues(RaftQueueClient client) {
         client.queue(EMPTY_QUEUE, PayloadCodec.bytes()).changeSettings(Map.of("lease", "1h"));
-        client.queue(BROWSED_QUEUE, PayloadCodec.bytes()).sendAll(Collections.nCopies(20, new byte[20_000]));
+        client.queue(BROWSED_QUEUE, PayloadCodec.bytes())
+                .sendAll(Collections.nCopies(BROWSED_MESSAGES, new byte[BROWSED_BYTES]));
     }
 
     void arrive(Shape shape) throws IOException {
         for (ConnectionKind kind : ConnectionKind.values()) {
             for (int n = 0; n < shape.get(kind) && sockets.size() < ConnectionKind.LIMIT; n++) {
-                add(kind.request(n, shape));
+                add(kind, kind.request(n, shape));
             }
         }
         checkHealth();
     }
 
-    void add(byte[] request) throws IOException {
+    private void add(ConnectionKind kind, byte[] request) throws IOException {
         Socket socket = wire.connect();
         sockets.add(socket);
         try {
-            responses.add(wire.send(socket, request));
+            InputStream response = wire.send(socket, request);
+            responses.add(response);
+            if (kind == ConnectionKind.IDLE_AFTER_READING && Arrays.equals(response.readNBytes(OK.length), OK)) {
+                response.readNBytes(BROWSED_MESSAGES * BROWSED_BYTES / 3 * 4); // in Base64; the sockets buffer the rest
+            }
         } catch (SocketException | SSLException evicted) {
             socket.close(); // the server may close any of these connections, but must pass the next health check
         }

@@ -15,8 +15,13 @@ record HeapCheck(Shape shape, Cluster cluster, Violations violations) {
     /** For classes and buffers that are set up at their first use. */
     private static final long TOLERANCE_BYTES = 1 << 20;
 
+    /** The fixed account of a queue includes what its monitoring and its snapshots allocate later. */
+    private static final long TOLERANCE_OF_QUEUE = 400;
+
     /** What sizing.md allows a drained node beyond its start, apart from its caches. */
-    private static final long DRAINED_BYTES = 8 << 20;
+    private static final long DRAINED_BYTES = 8_000_000;
+
+    private static final long DRAINED_BYTES_OF_QUEUE = 2_000;
 
     /** A snapshot or a compaction in the background holds memory for a moment. */
     private static final Duration PATIENCE = Duration.ofSeconds(6);
@@ -35,11 +40,21 @@ record HeapCheck(Shape shape, Cluster cluster, Violations violations) {
 
     /** Checks the growth since the earlier samples, and returns the new ones. */
     Map<Server, HeapSample> checkGrowth(String subject, Map<Server, HeapSample> earlier) {
-        return compare(Invariant.HEAP, subject, earlier, HeapSample::uncounted, TOLERANCE_BYTES);
+        return compare(
+                Invariant.HEAP,
+                subject,
+                earlier,
+                HeapSample::uncounted,
+                TOLERANCE_BYTES + TOLERANCE_OF_QUEUE * shape.get(Size.QUEUES));
     }
 
     void checkDrained(Map<Server, HeapSample> start) {
-        compare(Invariant.DISK, "the heap after the drain", start, HeapSample::outsideCaches, DRAINED_BYTES);
+        compare(
+                Invariant.DISK,
+                "the heap after the drain",
+                start,
+                HeapSample::outsideCaches,
+                DRAINED_BYTES + DRAINED_BYTES_OF_QUEUE * shape.get(Size.QUEUES));
     }
 
     private Duration patience() {

@@ -17,6 +17,11 @@ record HeapSample(Map<String, Long> figures) {
         return outsideCaches() - figures.get("budget");
     }
 
+    /** Sends are refused when the accounts, with their allowance for snapshots, reach half of the heap. */
+    long heapToProvide() {
+        return 2 * (figures.get("budget") + figures.get("allowance"));
+    }
+
     /** Describes the growth since an earlier sample, with the classes that have grown most. */
     String since(HeapSample earlier) {
         ToLongFunction<String> growth = name -> figures.get(name) - earlier.figures.getOrDefault(name, 0L);

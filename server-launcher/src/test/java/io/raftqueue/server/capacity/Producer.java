@@ -98,7 +98,7 @@ final class Producer {
     private record Batch(Topology.Target target, List<Messages.Outgoing> messages, CompletableFuture<?> result) {}
 
     private void sendRound() {
-        int roundCopies = Math.min(ROUND_COPIES, ROUND_BYTES / messages.bytesEach());
+        int roundCopies = (int) Math.min(maxCopies() / 4, Math.min(ROUND_COPIES, ROUND_BYTES / messages.bytesEach()));
         int count = Math.max(1, Math.min(ROUND_BATCHES, roundCopies / fanOut / batchSize));
         for (Batch batch : Stream.generate(this::sendBatch).limit(count).toList()) {
             try {
@@ -148,6 +148,10 @@ final class Producer {
             }
             busy.purge();
         }
+    }
+
+    long copies() {
+        return copies;
     }
 
     long backlogBytes() {

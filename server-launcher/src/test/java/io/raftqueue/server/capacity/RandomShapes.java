@@ -31,6 +31,7 @@ final class RandomShapes {
         values.put(Setup.G1, oneIn(3) ? 1 : 0);
         values.put(Setup.TLS, oneIn(5) ? 1 : 0);
         values.put(Setup.CROWD_FIRST, random.nextInt(2));
+        values.put(Setup.STRICT_QUEUES, oneIn(4) ? 1 : 0);
         drawMessages();
         drawConnections();
         Width width = anyOf(Width.values());

@@ -13,6 +13,8 @@ enum Setup implements Dimension {
     /** Whether the servers use G1. In a small container, the JVM chooses the serial collector. */
     G1(0),
     TLS(0),
+    /** Whether the queues have {@code maxBytes}, for which they record exact sizes, and {@code keepExpired}. */
+    STRICT_QUEUES(0),
     /** Whether the connections arrive before most of the messages, instead of after them. */
     CROWD_FIRST(0),
     /** The percentage of the messages that workers get while the queues fill. The others stay behind. */

@@ -81,7 +81,14 @@ final class Topology {
 
     private void configure(String queue) {
         client.queue(queue, PayloadCodec.bytes())
-                .changeSettings(
-                        Map.of("lease", "1h", "keepOutcomes", shape.has(WorkerBehavior.STORES_RESULTS) ? "1h" : "0"));
+                .changeSettings(Map.of(
+                        "lease",
+                        "1h",
+                        "maxBytes",
+                        shape.has(Setup.STRICT_QUEUES) ? "100000000000" : "0",
+                        "keepExpired",
+                        Boolean.toString(shape.has(Setup.STRICT_QUEUES)),
+                        "keepOutcomes",
+                        shape.has(WorkerBehavior.STORES_RESULTS) ? "1h" : "0"));
     }
 }

@@ -549,6 +549,7 @@ public final class Call implements AuthContext {
         if (callback != null) {
             callback.run();
         }
+        exchange.setPersistent(false);
         IoUtils.safeClose(exchange.getConnection());
         exchange.endExchange();
     }

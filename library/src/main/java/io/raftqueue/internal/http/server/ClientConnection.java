@@ -9,8 +9,8 @@ import io.undertow.util.HeaderValues;
  * capacity test compares the sizes below with the real heap. Thread-safe.
  */
 final class ClientConnection {
-    private static final int PLAIN_BYTES = 2_500;
-    private static final int TLS_BYTES = 6_000;
+    private static final int PLAIN_BYTES = 2_300;
+    private static final int TLS_BYTES = 7_700;
 
     /** A handshake also holds two direct buffers, and the JVM limits direct memory to the size of the heap. */
     private static final int HANDSHAKE_BYTES = 16_000;

@@ -87,6 +87,7 @@ final class HttpsPort {
                 .getIoThread()
                 .executeAfter(
                         () -> IoUtils.safeClose(connection), UndertowServer.NO_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
+        connection.setCloseListener(closed -> timeout.remove()); // the timer would keep an evicted connection
         connection.getSourceChannel().setReadListener(readable -> begin(connection, timeout));
         connection.getSourceChannel().resumeReads();
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.http.ResponseBuffer;
+import io.undertow.connector.PooledByteBuffer;
 import io.undertow.io.IoCallback;
 import io.undertow.io.Sender;
 import io.undertow.server.HttpServerExchange;
@@ -11,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one response body in chunks, on the I/O thread. The JDK copies the whole buffer on each write attempt, so a
@@ -24,6 +26,9 @@ final class ResponseWriter implements IoCallback {
     private final IntConsumer onProgress;
     private final Runnable onSent;
     private final Runnable onDisconnect;
+
+    /** Holds the first chunk until it is written. */
+    private @Nullable PooledByteBuffer pooled;
 
     /**
      * @param maybeDisconnected whether the client closed its side before the response. If it is gone, its host resets
@@ -56,7 +61,27 @@ final class ResponseWriter implements IoCallback {
     }
 
     void start(HttpServerExchange exchange) {
+        ByteBuffer first = chunks.poll();
+        if (first != null) {
+            // Undertow keeps the buffer of the first write until the next response, so an idle connection would keep
+            // its array.
+            pooled = exchange.getConnection().getByteBufferPool().allocate();
+            ByteBuffer copy = pooled.getBuffer();
+            int length = Math.min(first.remaining(), copy.remaining());
+            copy.put(first.slice(first.position(), length)).flip();
+            if (length < first.remaining()) {
+                chunks.addFirst(first.position(first.position() + length));
+            }
+            chunks.addFirst(copy);
+        }
         next(exchange.getResponseSender());
+    }
+
+    private void releaseFirstChunk() {
+        if (pooled != null) {
+            pooled.close();
+            pooled = null;
+        }
     }
 
     private void next(Sender sender) {
@@ -67,6 +92,7 @@ final class ResponseWriter implements IoCallback {
 
     @Override
     public void onComplete(HttpServerExchange exchange, Sender sender) {
+        releaseFirstChunk();
         if (chunks.isEmpty()) {
             onSent.run();
         } else if (maybeDisconnected && chunks.size() == 1) {
@@ -78,6 +104,7 @@ final class ResponseWriter implements IoCallback {
 
     @Override
     public void onException(HttpServerExchange exchange, Sender sender, IOException exception) {
+        releaseFirstChunk();
         onDisconnect.run();
     }
 }

@@ -94,6 +94,10 @@ record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, A
         ClientConnection connection = inFlight.connections.accountOf(http.getChannel());
         connection.beginRequest(exchange);
         exchange.addExchangeCompleteListener((completed, next) -> {
+            if (!http.isOpen()) {
+                // Otherwise Undertow waits for the next request, and its timer keeps the connection for two minutes.
+                completed.setPersistent(false);
+            }
             PooledByteBuffer pipelined = http.getExtraBytes();
             connection.endRequest(
                     pipelined == null || !pipelined.isOpen()
