@@ -498,7 +498,7 @@ public interface QueueMXBean {
      * @return text for people
      * @since 0.6.0
      */
-    @Description("Cancels a message, even while it is being processed: it is never delivered again")
+    @Description("Permanently deletes a message, even one that is being processed: its handler is told to stop")
     @Impact(Impact.Kind.DELETES)
     default String cancelById(@Description("The id of the message, as browse shows it") long id) {
         throw new UnsupportedOperationException("cancelById");

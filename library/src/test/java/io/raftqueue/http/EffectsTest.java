@@ -408,6 +408,15 @@ class EffectsTest {
     }
 
     @Test
+    void aClientIsWarnedThatAGroupSkipsTheDelayOfASubscriber() {
+        Place topic = new Place(Kind.TOPIC, client).with("delay", "1h");
+
+        assertThat(topic.send(NONE.group("g")).logged())
+                .contains("ready at once")
+                .doesNotContain(topic.holder.name());
+    }
+
+    @Test
     void aResponseSaysThatNotAllOfItsWarningsFit() throws IOException {
         String sends = Stream.generate(() -> new Place(Kind.PLAIN, node).with("delay", "1h"))
                 .limit(20)

@@ -299,10 +299,10 @@ class ConsoleTest {
         List<MBeanOperationInfo> all =
                 Arrays.asList(SERVER.getMBeanInfo(queueBean()).getOperations());
 
-        assertThat(all.subList(all.size() - 5, all.size()))
+        assertThat(all.subList(all.size() - 6, all.size()))
                 .allMatch(operation -> operation.getDescription().startsWith("Permanently deletes"))
                 .map(MBeanOperationInfo::getName)
-                .containsExactly("cancel", "delete", "purge", "purgeDead", "purgeTenant");
+                .containsExactly("cancel", "cancelById", "delete", "purge", "purgeDead", "purgeTenant");
     }
 
     @Test

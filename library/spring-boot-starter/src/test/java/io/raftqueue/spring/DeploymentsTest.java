@@ -9,6 +9,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
+import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
@@ -120,8 +121,10 @@ class DeploymentsTest {
         underTraffic(List.of("paid"), () -> resume(OLD));
 
         replaceCluster("recreated");
-        resume(OLD); // a cluster without any subscription cannot forward earlier events
-        underTraffic(List.of("paid", "refunded"), this::awaitTick);
+        underTraffic(List.of("paid", "refunded"), () -> {
+            resume(OLD);
+            passOnStoredEvents();
+        });
     }
 
     @Test
@@ -226,6 +229,21 @@ class DeploymentsTest {
         http.close();
         node.close();
         startCluster(name, earlyEvents);
+    }
+
+    /** Does what the log advises. No instance may do it, because other services may not have subscribed again yet. */
+    private void passOnStoredEvents() {
+        RaftQueue<String> orders = queue("orders");
+        try (Worker unused = orders.subscribe(
+                4,
+                event -> event.ack(sends -> sends.send(
+                        orders,
+                        event.payload(),
+                        SendOptions.none()
+                                .header("type", event.message().headers().get("type")))))) {
+            eventually(
+                    () -> assertThat(node.queueStats("orders")).matches(stats -> stats.depth() + stats.leased() == 0));
+        }
     }
 
     private void resume(Version version) {

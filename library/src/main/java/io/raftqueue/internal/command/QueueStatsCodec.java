@@ -20,6 +20,9 @@ public final class QueueStatsCodec {
     /** Marks a topic in the list of settings, where released clients skip it. No {@link Setting} has this number. */
     private static final long TOPIC_MARKER = 1_000;
 
+    /** Likewise for {@link TopicStats#groupsSkipDelay}. */
+    private static final long SKIPPED_DELAY_MARKER = 1_001;
+
     private QueueStatsCodec() {}
 
     /**
@@ -53,7 +56,12 @@ public final class QueueStatsCodec {
                     .putVarint(deliveries.prioritized())
                     .putVarint(deliveries.tokens());
         }
-        out.putVarint(stats.settings().values().size() + (stats.isTopic() ? 1L : 0));
+        out.putVarint(stats.settings().values().size()
+                + (stats.isTopic() ? 1L : 0)
+                + (stats.topic().groupsSkipDelay() ? 1 : 0));
+        if (stats.topic().groupsSkipDelay()) {
+            out.putVarint(SKIPPED_DELAY_MARKER).putVarint(1);
+        }
         if (stats.isTopic()) {
             out.putVarint(TOPIC_MARKER).putVarint(1);
         }
@@ -112,7 +120,9 @@ public final class QueueStatsCodec {
                 extended ? settings(in, otherNumbers).readDeadLetterQueue(in) : settingsOfVersion1(in, otherNumbers),
                 QueueMetadata.NONE,
                 List.of(),
-                otherNumbers.contains(TOPIC_MARKER) ? TopicStats.UNLISTED : TopicStats.NONE);
+                otherNumbers.contains(TOPIC_MARKER)
+                        ? TopicStats.unlisted(otherNumbers.contains(SKIPPED_DELAY_MARKER))
+                        : TopicStats.NONE);
     }
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */

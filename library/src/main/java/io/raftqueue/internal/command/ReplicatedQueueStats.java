@@ -9,6 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -358,6 +359,45 @@ public record ReplicatedQueueStats(
     /** Whether the queue forwards its sends instead of storing them. */
     public boolean isTopic() {
         return topic.isTopic();
+    }
+
+    /** Whether the queue, or for a topic one of its subscribers, has a delay that does not apply to groups. */
+    public boolean groupsSkipDelay(Function<String, @Nullable ReplicatedQueueStats> queues) {
+        for (SubscriberStats each : topic.subscribers()) {
+            ReplicatedQueueStats subscriber = queues.apply(each.queue());
+            if (subscriber != null && subscriber.ownGroupsSkipDelay()) {
+                return true;
+            }
+        }
+        return isTopic() ? topic.groupsSkipDelay() : ownGroupsSkipDelay();
+    }
+
+    private boolean ownGroupsSkipDelay() {
+        return settings.delay(true, -1) < settings.get(Setting.DELAY);
+    }
+
+    /** Replaces the subscribers of a topic by what a client needs to know about them. */
+    public ReplicatedQueueStats forClient(Function<String, @Nullable ReplicatedQueueStats> queues) {
+        return !isTopic()
+                ? this
+                : new ReplicatedQueueStats(
+                        name,
+                        uid,
+                        depth,
+                        bytes,
+                        headId,
+                        nextId,
+                        headSentAtMillis,
+                        taken,
+                        purged,
+                        putBack,
+                        refused,
+                        deliveries,
+                        settings,
+                        metadata,
+                        redrives,
+                        TopicStats.unlisted(groupsSkipDelay(queues)),
+                        outcomes);
     }
 
     /** Whether the queue has reached its message limit or its byte limit. */

@@ -11,17 +11,21 @@ import java.util.List;
  * @param published the messages that it accepted and did not store, without duplicates
  * @param unmatched those of them that matched no filter
  * @param subscribers sorted by queue; empty unless the queue is a topic
- * @param isTopic whether the queue has subscriptions, even if they are {@link #UNLISTED}
+ * @param isTopic whether the queue has subscriptions, even if they are {@link #unlisted}
+ * @param groupsSkipDelay whether an unlisted subscriber has a delay that does not apply to groups
  */
-public record TopicStats(long published, long unmatched, List<SubscriberStats> subscribers, boolean isTopic) {
+public record TopicStats(
+        long published, long unmatched, List<SubscriberStats> subscribers, boolean isTopic, boolean groupsSkipDelay) {
     /** Of a queue that is no topic. */
     public static final TopicStats NONE = new TopicStats(0, 0, List.of());
 
     /** Of a topic as a client sees it. The subscriptions are too large to be part of every response. */
-    static final TopicStats UNLISTED = new TopicStats(0, 0, List.of(), true);
+    public static TopicStats unlisted(boolean groupsSkipDelay) {
+        return new TopicStats(0, 0, List.of(), true, groupsSkipDelay);
+    }
 
     public TopicStats(long published, long unmatched, List<SubscriberStats> subscribers) {
-        this(published, unmatched, subscribers, !subscribers.isEmpty());
+        this(published, unmatched, subscribers, !subscribers.isEmpty(), false);
     }
 
     public TopicStats {

@@ -124,21 +124,11 @@ public final class Effects {
         ReplicatedQueueStats.Settings settings = queue.settings();
         if (options.key() != null && settings.get(Setting.DEDUPLICATION_WINDOW) == 0 && !queue.keepsOutcomes()) {
             return queue.name() + " has a deduplicationWindow of 0, so a key prevents no duplicate: set a window";
-        } else if (options.group() != null
-                && options.delay() == null
-                && (queue.isTopic()
-                        ? queue.topic().subscribers().stream()
-                                .anyMatch(each -> groupsSkipDelay(stats.apply(each.queue())))
-                        : groupsSkipDelay(queue))) {
+        } else if (options.group() != null && options.delay() == null && queue.groupsSkipDelay(stats)) {
             return (queue.isTopic() ? "a subscriber of " : "") + queue.name()
                     + " has a delay, but a message in a group is ready at once: send it without the group, or with a delay of 0 to confirm that";
         }
         return null;
-    }
-
-    private static boolean groupsSkipDelay(@Nullable ReplicatedQueueStats queue) {
-        return queue != null
-                && queue.settings().delay(true, -1) < queue.settings().get(Setting.DELAY);
     }
 
     /** Whether the command changes stored messages, so that on a topic it gets the warning {@link #ofManaging}. */

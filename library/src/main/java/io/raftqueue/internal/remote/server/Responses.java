@@ -205,7 +205,10 @@ final class Responses {
             List<Body> bodies,
             QueueBackend.@Nullable Messages messages) {
         Map<String, @Nullable ReplicatedQueueStats> stats = new LinkedHashMap<>();
-        queues.forEach(queue -> stats.put(queue, backend.queueStats(queue)));
+        for (String queue : queues) {
+            ReplicatedQueueStats own = backend.queueStats(queue);
+            stats.put(queue, own == null ? null : own.forClient(backend::queueStats));
+        }
         return new ProtocolResponse(
                 backend.assumedFormatLevel(),
                 secret,
