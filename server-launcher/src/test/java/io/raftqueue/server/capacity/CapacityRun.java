@@ -1,6 +1,7 @@
 package io.raftqueue.server.capacity;
 
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.server.capacity.Violations.Invariant;
 import io.raftqueue.server.capacity.probe.Probe;
 import java.io.IOException;
@@ -103,6 +104,7 @@ final class CapacityRun {
     }
 
     private void createQueues() throws IOException {
+        client.queue(Topology.BUSY_QUEUE, PayloadCodec.bytes()).changeSettings(Map.of("lease", "1h"));
         neighbors = new Neighbors(shape, client, ledger, violations);
         Map<Server, HeapSample> withoutQueues = heap.measure();
         targets = Topology.create(shape, client, refusals);
@@ -113,6 +115,7 @@ final class CapacityRun {
             Ballast.add(shape.get(Setup.BALLAST), cluster, heap);
             withEmptyQueues = heap.measure();
         }
+        neighbors.setRoomOfOtherQueues(withEmptyQueues.get(cluster.last()).room() / targets.size());
     }
 
     /** Messages and connections are compared separately, or a generous account of one could hide the other. */

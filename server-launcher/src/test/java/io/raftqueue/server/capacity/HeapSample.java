@@ -1,5 +1,6 @@
 package io.raftqueue.server.capacity;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.server.capacity.probe.Probe;
 import java.util.Comparator;
 import java.util.Map;
@@ -20,6 +21,11 @@ record HeapSample(Map<String, Long> figures) {
     /** Sends are refused when the accounts, with their allowance for snapshots, reach half of the heap. */
     long heapToProvide() {
         return 2 * (figures.get("budget") + figures.get("allowance"));
+    }
+
+    /** Returns by how much the queues may still grow together. */
+    long room() {
+        return new MemoryLimits(figures.get("max")).stateWithReserve() - heapToProvide() / 2;
     }
 
     /** Describes the growth since an earlier sample, with the classes that have grown most. */

@@ -23,6 +23,9 @@ final class Neighbors {
     /** A tenant counts as small only beside others that hold far more. */
     private static final int LARGE_TENANT_MESSAGES = 20 * SENDS;
 
+    /** About what the healthy queue holds with its keys and the first pages of its tables, and as much again. */
+    private static final long SMALL_QUEUE_BYTES = 8_000;
+
     private final Shape shape;
     private final RaftQueueClient client;
     private final Ledger ledger;
@@ -33,6 +36,7 @@ final class Neighbors {
     private Topology.Target shared;
     private long firstId;
     private int keys;
+    private boolean smallerThanOthers;
 
     Neighbors(Shape shape, RaftQueueClient client, Ledger ledger, Violations violations) {
         this.shape = shape;
@@ -52,6 +56,11 @@ final class Neighbors {
         shared = target;
         firstId = sendAsTenant(ofTenant.key("first"));
         Drain.take(client.queue(shared.receivers().get(0).get(0), PayloadCodec.bytes()), 1, ledger);
+    }
+
+    /** If no queue of the workload can outgrow the healthy one, then its keys have no better claim to the heap than theirs. */
+    void setRoomOfOtherQueues(long bytesEach) {
+        smallerThanOthers = bytesEach > SMALL_QUEUE_BYTES;
     }
 
     private SendOptions withNewKey(SendOptions options) {
@@ -85,7 +94,8 @@ final class Neighbors {
 
     private void useQueue() throws InterruptedException {
         for (int i = 0; i < SENDS; i++) {
-            healthy.send(payload, i % 2 == 0 ? SendOptions.none() : withNewKey(SendOptions.none()));
+            healthy.send(
+                    payload, i % 2 == 0 || !smallerThanOthers ? SendOptions.none() : withNewKey(SendOptions.none()));
             Delivery<byte[]> delivery = healthy.lease(Duration.ofSeconds(10));
             assertThat(delivery).as("the lease of a ready message").isNotNull();
             delivery.ack();

@@ -138,7 +138,7 @@ final class Producer {
     }
 
     private void passBusyTraffic() {
-        RaftQueue<byte[]> busy = client.queue(Topology.PREFIX + "busy", PayloadCodec.bytes());
+        RaftQueue<byte[]> busy = client.queue(Topology.BUSY_QUEUE, PayloadCodec.bytes());
         long due = copies * messages.bytesEach() * shape.get(Size.BUSY_FACTOR);
         for (; busyBytes < due; busyBytes += BUSY_MESSAGE_BYTES) {
             try {

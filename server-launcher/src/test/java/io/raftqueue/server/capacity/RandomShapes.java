@@ -34,14 +34,16 @@ final class RandomShapes {
         values.put(Setup.STRICT_QUEUES, oneIn(4) ? 1 : 0);
         drawMessages();
         drawConnections();
-        Width width = anyOf(Width.values());
-        values.put(width, between(width.limit / 4, width.limit));
+
         switch (random.nextInt(6)) {
             case 0, 1, 2 -> aimAtHeap();
             case 3 -> aimAtDisk();
             default -> {}
         }
         boundWork();
+        // The other widths pass too many bytes to encrypt them.
+        Width width = shape.has(Setup.TLS) ? Width.WIDE_WORKERS : anyOf(Width.values());
+        values.put(width, between(width.limit / 4, width.limit));
         // The healthy queue must remain smaller than those that it is compared with.
         values.put(Setup.HEALTHY_KEYS, between(1, 1 + 1_000 / shape.get(Size.QUEUES)));
         return shape;

@@ -41,7 +41,10 @@ final class Refusals {
 
     private boolean namesRealCause(RaftQueueException refusal, ErrorCause cause) {
         if (cause.code() == ErrorCode.OVERLOADED || cause.code() == ErrorCode.HEAP_FULL) {
-            return true; // these concern the calls in flight, garbage, or the number of queues
+            return true; // these concern the calls in flight, garbage, or a queue that is not to blame
+        }
+        if (cause.code() == ErrorCode.STORAGE_FULL) { // among several queues, the refused one may not be to blame
+            return shape.has(Setup.DISK_MB) && Topology.targets(shape) > 1;
         }
         return (shape.has(Setup.DISK_MB) || !(refusal instanceof StorageFullException))
                 && cause.queue() != null

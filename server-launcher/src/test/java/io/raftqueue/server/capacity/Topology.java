@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 /** The queues of a workload: plain ones, or topics with their subscribers. */
 final class Topology {
     static final String PREFIX = "load-";
+    static final String BUSY_QUEUE = PREFIX + "busy";
     static final String TYPE = "type";
 
     /**
@@ -31,6 +32,10 @@ final class Topology {
         this.client = client;
     }
 
+    static int targets(Shape shape) {
+        return Math.max(1, shape.get(Size.QUEUES) / (shape.get(Size.SUBSCRIBERS) + 1));
+    }
+
     /** Every type has a subscriber. */
     static int types(Shape shape) {
         return Math.max(1, Math.min(shape.get(Size.TYPES), shape.get(Size.SUBSCRIBERS)));
@@ -40,8 +45,8 @@ final class Topology {
     static List<Target> create(Shape shape, RaftQueueClient client, Refusals refusals) {
         var topology = new Topology(shape, client);
         var created = new ConcurrentSkipListMap<Integer, Target>();
-        int count = Math.max(1, shape.get(Size.QUEUES) / (shape.get(Size.SUBSCRIBERS) + 1));
-        Parallel.forEach(IntStream.range(0, count).boxed().toList(), n -> {
+
+        Parallel.forEach(IntStream.range(0, targets(shape)).boxed().toList(), n -> {
             try {
                 created.put(n, topology.createTarget(n));
             } catch (RaftQueueException e) {

@@ -1,5 +1,7 @@
 package io.raftqueue.server.capacity;
 
+import static org.awaitility.Awaitility.await;
+
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -16,7 +18,10 @@ import java.util.Map;
  */
 record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations) {
     private static final int MESSAGES = 4_000;
-    private static final int MESSAGE_BYTES = 1_000;
+
+    /** Together they fill most of a segment. A smaller part would be compacted, which sorts the messages by queue. */
+    private static final int MESSAGE_BYTES = 3_000;
+
     private static final int WAKE_UPS = 20;
 
     /** More than a segment, so that the messages are in a sealed file, as a backlog is, and no cache hides their reads. */
@@ -60,7 +65,7 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
         var refusals = new Refusals(shape, violations);
         var producer = new Producer(shape, client, Topology.create(shape, client, refusals), ledger, refusals);
         Map<Counter, Long> work = count("sent message", MESSAGES, () -> producer.fillTo(1));
-        RaftQueue<byte[]> busy = client.queue(Topology.PREFIX + "busy", PayloadCodec.bytes());
+        RaftQueue<byte[]> busy = client.queue(Topology.BUSY_QUEUE, PayloadCodec.bytes());
         for (int i = 0; i < FLUSHED_MEGABYTES; i++) {
             busy.send(new byte[1 << 20]);
         }
@@ -94,6 +99,9 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
                 crowd.close();
                 cluster.first().awaitRequests(0);
             }));
+            await().pollInSameThread()
+                    .until(() ->
+                            cluster.first().ask(Probe.Action.COUNT_REQUESTS).get("connections") < WAKE_UPS);
             return work;
         }
     }

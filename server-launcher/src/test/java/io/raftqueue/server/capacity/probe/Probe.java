@@ -46,7 +46,7 @@ public final class Probe {
         MEASURE_HEAP,
         /** Returns the counters of work. That of the log begins after this index. */
         COUNT_WORK,
-        /** Returns the number of HTTP requests in flight. */
+        /** Returns the number of HTTP requests in flight, and of the connections that are charged. */
         COUNT_REQUESTS,
         /** Writes a snapshot, and reclaims space without the usual pauses. Returns the size of the state. */
         COMPACT,
@@ -108,12 +108,20 @@ public final class Probe {
         return switch (action) {
             case MEASURE_HEAP -> measureHeap(number);
             case COUNT_WORK -> countWork(number);
-            case COUNT_REQUESTS -> Map.of("requests", (long) http.inFlightCount());
+            case COUNT_REQUESTS -> Map.of("requests", (long) http.inFlightCount(), "connections", chargedConnections());
             case COMPACT -> compact();
             case LIMIT_DISK -> limitDisk(number);
             case OCCUPY -> occupy(number);
             case SKIP_TIME -> skipTime(number);
         };
+    }
+
+    private long chargedConnections() {
+        try {
+            return http.inFlight().usage().open();
+        } catch (NoSuchMethodError olderServer) {
+            return 0;
+        }
     }
 
     private static long deadline() {
