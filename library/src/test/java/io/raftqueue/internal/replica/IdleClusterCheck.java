@@ -23,7 +23,8 @@ final class IdleClusterCheck {
     private static final int FILES = 18;
     private static final int OPEN_FILES = 9;
     private static final int STATE = 2 << 10;
-    private static final int INDEX = 16 << 10;
+    private static final int INDEX_PER_SEGMENT = 2 << 10;
+    private static final int INDEX_PER_BODY_QUEUE = 1 << 10;
     /**
      * Messages per second across all members. Heartbeats, presence and their responses total 102 with seven members.
      */
@@ -75,9 +76,18 @@ final class IdleClusterCheck {
                     f.state(),
                     STATE + (nodes.workers == null ? 0 : nodes.workers.recordBytes()),
                     "bytes of state");
-            require(m.name, f.index(), INDEX, "bytes of memory for its log's index");
+            require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }
+    }
+
+    /** Only the existing files and queues may take memory. With workers, a queue has secondary bodies too. */
+    private long maxIndexBytes(SimulatedMember member) {
+        long segments = member.disk.list().stream()
+                .filter(name -> name.endsWith(".seg"))
+                .count();
+        long bodyQueues = member.core.stateWatcher.all().size() * (nodes.workers == null ? 1L : 2L);
+        return INDEX_PER_SEGMENT * segments + INDEX_PER_BODY_QUEUE * bodyQueues;
     }
 
     private static long newestTerm(List<SimulatedMember> members) {
