@@ -207,7 +207,7 @@ final class BodyOffsets {
         if (size == 0 || !file.acquire()) {
             return null;
         }
-        try (DiskFile offsets = parts.disk.open(fileName(file))) {
+        try {
             long slots = Math.max(0, size - slotsStart(file)) / SLOT_BYTES;
             long count = Math.min(BodyStore.MAX_BATCH_MESSAGES, 1 + window * slots / file.end());
             List<Body> wanted = new ArrayList<>();
@@ -216,7 +216,7 @@ final class BodyOffsets {
                     wanted.add(new Body((int) (entry - file.firstIndex()), slot + i));
                 }
             });
-            return wanted.isEmpty() ? null : read(file, offsets, size, wanted, window);
+            return wanted.isEmpty() ? null : read(file, size, wanted, window);
         } catch (IOException unusable) {
             file.offsetsBytes = 0; // the caller reads the record instead, which reports an error of the sealed file
             return null;
@@ -241,18 +241,20 @@ final class BodyOffsets {
         }
     }
 
-    private @Nullable List<byte[]> read(Segment file, DiskFile offsets, long size, List<Body> wanted, int window)
-            throws IOException {
+    private @Nullable List<byte[]> read(Segment file, long size, List<Body> wanted, int window) throws IOException {
         int slotsStart = slotsStart(file);
-        gather(offsets, size, wanted, (body, in) -> {
-            body.position = slotsStart + SLOT_BYTES * ((long) in.getInt() + body.slot);
-            body.length = SLOT_BYTES;
-        });
-        gather(offsets, size, wanted, (body, in) -> {
-            body.position = in.getInt();
-            body.length = in.getInt();
-            body.checksum = in.getInt();
-        });
+        // Only one file is open at a time, or readers could wait for each other's descriptors.
+        try (DiskFile offsets = parts.disk.open(fileName(file))) {
+            gather(offsets, size, wanted, (body, in) -> {
+                body.position = slotsStart + SLOT_BYTES * ((long) in.getInt() + body.slot);
+                body.length = SLOT_BYTES;
+            });
+            gather(offsets, size, wanted, (body, in) -> {
+                body.position = in.getInt();
+                body.length = in.getInt();
+                body.checksum = in.getInt();
+            });
+        }
         if (wanted.get(0).length > ReadAhead.MAX_WINDOW) {
             return null; // a large body gains nothing here, and a damaged length must not fill the heap
         }
@@ -270,7 +272,7 @@ final class BodyOffsets {
             }
         });
         if (bodies.size() < count) {
-            throw new IOException("a checksum of " + offsets.name() + " does not match");
+            throw new IOException("a checksum of " + fileName(file) + " does not match");
         }
         return bodies;
     }

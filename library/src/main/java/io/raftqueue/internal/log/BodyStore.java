@@ -83,7 +83,7 @@ final class BodyStore {
                     wantedBytes > 0 && file != null && file.runs().queues() == 1;
             bodies = wholeEntryWanted
                     ? null
-                    : parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
+                    : parts.reader.readPartially(location.entry(), record -> from(record, queue, id, place, window));
             entry = bodies == null ? parts.reader.entry(location.entry()) : null;
         }
         if (bodies == null) {
@@ -111,7 +111,10 @@ final class BodyStore {
      * Returns the message's body, and those of the following messages in the same entry, reading about as much as the window.
      * Blocks that hold only messages of other queues are skipped.
      */
-    private List<byte[]> from(PartialRecord record, QueueBodies queue, long id, RunList.Location location, int window) {
+    private List<byte[]> from(PartialRecord record, QueueBodies queue, long id, MessageIndex.Place place, int window) {
+        RunList.Location location = place.location();
+        int slot = location.slot();
+        int runEnd = slot + place.adjacent();
         ByteSource.Range first = format.locate(record, location.slot());
         List<ByteSource.Range> ranges = new ArrayList<>();
         ranges.add(first);
@@ -119,11 +122,16 @@ final class BodyStore {
         int end = first.to();
         long bytes = (long) end - start;
         while (bytes < window && ranges.size() < MAX_BATCH_MESSAGES) {
-            MessageIndex.Place next = parts.messages.locate(queue, id + ranges.size(), true);
-            if (next == null || !next.isInLog() || next.location().entry() != location.entry()) {
-                break;
+            slot++;
+            if (slot == runEnd) {
+                MessageIndex.Place next = parts.messages.locate(queue, id + ranges.size(), true);
+                if (next == null || !next.isInLog() || next.location().entry() != location.entry()) {
+                    break;
+                }
+                slot = next.location().slot();
+                runEnd = slot + next.adjacent();
             }
-            ByteSource.Range range = format.locate(record, next.location().slot());
+            ByteSource.Range range = format.locate(record, slot);
             int gap = range.from() - end;
             bytes += Math.min(gap, MetadataCache.CELL_BYTES) + range.to() - range.from();
             if (gap < 0 || bytes > window) {

@@ -48,7 +48,7 @@ final class Compaction implements AutoCloseable {
         long passes = Math.min(segment.liveMessages(), segment.runs().runs()) / RUNS_PER_PASS + 1;
         long step = (segment.lastIndex() - segment.firstIndex()) / passes + 1;
         for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.overLimit; from += step) {
-            copy(runsInLogOrder(segment, from, from + step - 1), records);
+            copyEntries(segment, from, from + step - 1, records);
         }
         if (records.overLimit) {
             skippedBytes += records.totalBytes;
@@ -61,13 +61,12 @@ final class Compaction implements AutoCloseable {
         return true;
     }
 
-    /** An entry may hold messages of many queues. Copying queue by queue would read the segment once for each. */
-    private List<Run> runsInLogOrder(Segment segment, long fromEntry, long toEntry) throws IOException {
+    private void copyEntries(Segment segment, long fromEntry, long toEntry, Records records) throws IOException {
         List<Run> runs = new ArrayList<>();
         segment.runs().forEach((uid, group) -> {
             QueueBodies queue =
                     group.entry > toEntry || group.lastEntry() < fromEntry ? null : parts.messages.queue(uid);
-            if (queue == null) {
+            if (queue == null || records.overLimit) {
                 return;
             }
             for (MessageRange range : queue.readableWithin(group.firstId, group.nextId())) {
@@ -75,14 +74,19 @@ final class Compaction implements AutoCloseable {
                     if (entry >= fromEntry && entry <= toEntry) {
                         runs.add(new Run(uid, firstId, count, entry, slot));
                     }
+                    if (runs.size() == 2 * RUNS_PER_PASS) { // a few entries may hold most runs of the segment
+                        copy(runs, records);
+                        runs.clear();
+                    }
                 });
             }
         });
-        runs.sort(Comparator.comparingLong(Run::entry)); // stable, so the ids of each queue still ascend
-        return runs;
+        copy(runs, records);
     }
 
+    /** An entry may hold messages of many queues. Copying queue by queue would read the segment once for each. */
     private void copy(List<Run> runs, Records records) {
+        runs.sort(Comparator.comparingLong(Run::entry)); // stable, so the ids of each queue still ascend
         Entry entry = null;
         for (Run run : runs) {
             if (!records.overLimit && (entry == null || entry.index() != run.entry())) {
@@ -128,20 +132,11 @@ final class Compaction implements AutoCloseable {
         for (CompactedFile file : files) {
             file.segment.runs().forEachRange(range -> uids.add(range.queueUid()));
         }
-        // The files stay open, because each queue may have only a small record in them.
-        List<Segment> held = files.stream()
-                .map(file -> file.segment)
-                .filter(Segment::acquire)
-                .toList();
-        try {
-            for (long uid : uids) {
-                QueueBodies queue = parts.messages.queue(uid);
-                if (queue != null && !read(queue, chunks(files, uid), sink)) {
-                    return;
-                }
+        for (long uid : uids) {
+            QueueBodies queue = parts.messages.queue(uid);
+            if (queue != null && !read(queue, chunks(files, uid), sink)) {
+                return;
             }
-        } finally {
-            held.forEach(Segment::release);
         }
     }
 

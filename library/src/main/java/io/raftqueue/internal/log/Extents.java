@@ -79,11 +79,6 @@ final class Extents {
         }
     }
 
-    /** Returns the file of the highest id, or {@link #NONE}. */
-    long lastFile() {
-        return chunks.isEmpty() ? NONE : chunks.get(chunks.size() - 1).lastFile;
-    }
-
     long fileOf(long id) {
         List<Extent> found = within(id, id + 1);
         return found.isEmpty() ? NONE : found.get(0).file;

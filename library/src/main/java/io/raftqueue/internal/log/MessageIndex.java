@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -131,19 +130,27 @@ public final class MessageIndex {
     }
 
     /** Returns the {@link RunTable} of a segment's entries up to this one. Only one queue's runs are in memory at a time. */
-    EncodedState encodeRuns(Segment segment, long lastEntry) {
-        return sink -> WireWriter.writeChunked(out -> writeRuns(out, segment, lastEntry), sink);
+    EncodedState encodeRuns(Segment segment, long lastEntry) throws IOException {
+        Set<QueueBodies> stored = new HashSet<>();
+        if (segment.hasRuns()) {
+            segment.runs().forEachRange(range -> {
+                QueueBodies queue = queues.get(range.queueUid());
+                if (queue != null && queue.isReadableWithin(range.firstId(), range.end())) {
+                    stored.add(queue);
+                }
+            });
+        }
+        return sink -> WireWriter.writeChunked(out -> writeRuns(out, segment, stored, lastEntry), sink);
     }
 
-    private void writeRuns(WireWriter out, Segment segment, long lastEntry) {
-        // Only the last of a queue's files can be a segment without a summary.
-        Predicate<QueueBodies> hasStored = queue -> queue.lastFile() == numberOf(segment);
+    /** @param stored the queues that have readable messages in the segment's current table */
+    private void writeRuns(WireWriter out, Segment segment, Set<QueueBodies> stored, long lastEntry) {
         List<QueueBodies> present = queues();
-        present.removeIf(queue -> !hasStored.test(queue) && !queue.hasUnstored(segment.firstIndex(), lastEntry));
+        present.removeIf(queue -> !stored.contains(queue) && !queue.hasUnstored(segment.firstIndex(), lastEntry));
         out.putVarint(present.size());
         for (QueueBodies queue : present) {
             RunList runs = new RunList();
-            if (hasStored.test(queue)) {
+            if (stored.contains(queue)) {
                 for (MessageRange range : queue.readableWithin(0, Long.MAX_VALUE)) {
                     segment.runs().forEach(queue.uid, range.firstId(), range.end(), runs::add);
                 }

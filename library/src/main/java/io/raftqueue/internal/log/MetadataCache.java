@@ -1,9 +1,11 @@
 package io.raftqueue.internal.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,13 @@ final class MetadataCache {
     @GuardedBy("this")
     private long bytes;
 
+    /** The memory of the tables that hold all their blocks. It is part of {@link #bytes}, and is never evicted. */
+    @GuardedBy("this")
+    private final Map<RunTable, Long> pinned = new HashMap<>();
+
+    @GuardedBy("this")
+    private long pinnedBytes;
+
     MetadataCache(long maxBytes) {
         this.maxBytes = maxBytes;
     }
@@ -68,6 +77,24 @@ final class MetadataCache {
 
     synchronized void putBlock(RunTable table, int number, RunTable.Block block) {
         put(new Key(table, number), block);
+    }
+
+    /** Whether a table of this size may hold its blocks. Such tables share a quarter of the cache. */
+    synchronized boolean canPin(long tableBytes) {
+        return pinnedBytes + OVERHEAD + tableBytes <= maxBytes / 4;
+    }
+
+    /** Counts the blocks that a table holds, until it is forgotten. */
+    synchronized void pin(RunTable table, long tableBytes) {
+        pinned.put(table, OVERHEAD + tableBytes);
+        countPinned(OVERHEAD + tableBytes);
+        evict();
+    }
+
+    @GuardedBy("this")
+    private void countPinned(long change) {
+        pinnedBytes += change;
+        bytes += change;
     }
 
     synchronized int[] cells(Segment segment, long first, int count) {
@@ -112,6 +139,11 @@ final class MetadataCache {
     @GuardedBy("this")
     private void put(Key key, Object item) {
         bytes += memory(item) - memory(items.put(key, item));
+        evict();
+    }
+
+    @GuardedBy("this")
+    private void evict() {
         for (Iterator<Object> oldest = items.values().iterator(); bytes > maxBytes && items.size() > 1; ) {
             bytes -= memory(oldest.next());
             oldest.remove();
@@ -126,6 +158,7 @@ final class MetadataCache {
     }
 
     synchronized void forget(RunTable table, int blocks) {
+        countPinned(-Objects.requireNonNullElse(pinned.remove(table), 0L));
         for (int block = 0; block < blocks; block++) {
             bytes -= memory(items.remove(new Key(table, block)));
         }

@@ -261,10 +261,6 @@ final class QueueBodies {
         return extents.fileOf(id);
     }
 
-    synchronized long lastFile() {
-        return extents.lastFile();
-    }
-
     /** Returns the location of a message if it is in memory. */
     synchronized RunList.@Nullable Location locateUnstored(long id) {
         return unstored == null || id < unstored.firstId ? null : unstored.runs.find(id, unstored.lastFound);

@@ -28,7 +28,7 @@ final class Reclaimer {
     /** The number of similarly sized compacted files that are merged, to keep the file count low. */
     private static final int MERGE_FACTOR = 8;
 
-    /** The files of a merge are open together. */
+    /** A merge looks up each queue in each of its files. */
     private static final int MAX_MERGED_FILES = 16;
 
     /** Space is low when fewer segments than this fit on the disk: a fast producer can fill them between two runs. */

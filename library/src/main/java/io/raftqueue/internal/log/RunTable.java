@@ -5,7 +5,9 @@ import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * Opening a table divides it into blocks, and keeps a mark and a checksum for each. A lookup reads one block through the
- * {@link MetadataCache}. Thread-safe.
+ * {@link MetadataCache}. A table cannot be rebuilt from the records, so all its blocks are kept in memory if that cache has
+ * room for them. Damage to its file then still allows a backup or a drain. Thread-safe.
  */
 final class RunTable {
     /** From this size on, a block ends with its queue, so that a lookup reads little about other queues. */
@@ -28,7 +31,7 @@ final class RunTable {
     private static final int MAX_BLOCK_BYTES = 4 << 10;
 
     /** A table up to this size, as that of regular traffic, takes less memory than its {@link Segment} and stays there. */
-    private static final int RESIDENT_BYTES = 256;
+    private static final int TINY_BYTES = 256;
 
     /** Bounds the groups that a lookup decodes. */
     private static final int GROUPS_PER_MARK = 32;
@@ -88,7 +91,9 @@ final class RunTable {
     // These are constant once the table is open.
     private final RunCursor.Marks blocks = new RunCursor.Marks();
     private int[] checksums = new int[1];
-    private @Nullable Block resident;
+    /** All blocks, or none. */
+    private List<Block> resident = List.of();
+
     private long queues;
     private long runs;
     private long messages;
@@ -114,13 +119,33 @@ final class RunTable {
         RunTable table = new RunTable(files, gate, region);
         try (DiskFile file = files.disk.open(region.file())) {
             table.new Scan(file).run();
-            if (table.blocks.size() == 1 && region.length() <= RESIDENT_BYTES) {
-                table.resident = new Block(table.read(file, 0), table.blocks.cursor(0));
-            }
+            table.loadIfItFits(file);
         } catch (BufferUnderflowException | ArithmeticException e) {
             throw new IllegalArgumentException("invalid runs", e);
         }
         return table;
+    }
+
+    private void loadIfItFits(DiskFile file) throws IOException {
+        // The marks take at most half as much as the groups.
+        if (isTiny() || cache.canPin(region.length() * 3L / 2)) {
+            List<Block> all = new ArrayList<>(blocks.size());
+            for (int block = 0; block < blocks.size(); block++) {
+                all.add(new Block(read(file, block), blocks.cursor(block)));
+            }
+            resident = all;
+            if (!isTiny()) {
+                cache.pin(this, residentBytes());
+            }
+        }
+    }
+
+    private boolean isTiny() {
+        return region.length() <= TINY_BYTES;
+    }
+
+    private long residentBytes() {
+        return resident.stream().mapToLong(Block::memoryBytes).sum();
     }
 
     /** Validates the table and finds its blocks. */
@@ -227,9 +252,7 @@ final class RunTable {
     }
 
     long memoryBytes() {
-        return blocks.memoryBytes()
-                + (long) Integer.BYTES * checksums.length
-                + (resident == null ? 0 : resident.memoryBytes());
+        return blocks.memoryBytes() + (long) Integer.BYTES * checksums.length + (isTiny() ? residentBytes() : 0);
     }
 
     /** Returns a hash of the content. */
@@ -250,8 +273,10 @@ final class RunTable {
 
     /** Visits all groups without caching them. The table must not be retired meanwhile. */
     void forEach(Visitor visitor) throws IOException {
-        if (resident != null) {
-            forEach(resident.bytes, blocks.cursor(0), visitor);
+        if (resident.size() == blocks.size()) {
+            for (int block = 0; block < blocks.size(); block++) {
+                forEach(resident.get(block).bytes, blocks.cursor(block), visitor);
+            }
             return;
         }
         try (DiskFile file = disk.open(region.file())) {
@@ -318,7 +343,7 @@ final class RunTable {
     }
 
     private @Nullable Block block(int number, boolean mayBlock) {
-        Block block = resident != null ? resident : cache.block(this, number);
+        Block block = resident.isEmpty() ? cache.block(this, number) : resident.get(number);
         if (block != null || !mayBlock || retired) {
             return block;
         }

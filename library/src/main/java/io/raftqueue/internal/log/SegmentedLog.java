@@ -523,8 +523,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Fails the log if another program has deleted or replaced one of its files. Call it regularly. */
     public void checkFiles() {
         try {
-            // An operator may free space by deleting the reserve or offsets. A lost summary fails the read that needs
-            // it.
+            // An operator may free space by deleting the reserve or offsets.
+            // A lost summary fails only a read that does not find its table in memory.
             parts.disk.checkFilesInUse(name -> !name.equals(DiskReserve.NAME)
                     && !name.endsWith(SegmentSummary.SUFFIX)
                     && !name.endsWith(BodyOffsets.SUFFIX));

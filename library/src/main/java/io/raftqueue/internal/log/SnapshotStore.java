@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -27,18 +29,28 @@ final class SnapshotStore {
     @GuardedBy("this")
     private final Map<Long, Integer> readers = new HashMap<>();
 
-    /** The snapshot whose runs the {@link MessageIndex} reads. It counts as one of that file's readers. */
-    private volatile long indexed;
+    /**
+     * The snapshots whose runs the {@link MessageIndex} may read, oldest first. It counts as a reader of their files.
+     * There are several until the switch to the newest is complete, which may run out of memory.
+     */
+    private final Queue<Long> indexed = new ConcurrentLinkedQueue<>();
 
     /** The last entry of the segments that this process has summarized. */
     @GuardedBy("publishing")
     private long summarizedUpTo;
 
+    /**
+     * The durable summaries to which the {@link MessageIndex} has not completely switched, because memory ran out. It
+     * may already read one, so they must not be written again.
+     */
+    @GuardedBy("publishing")
+    private final Map<Segment, RunTable.Region> pendingSummaries = new LinkedHashMap<>();
+
     SnapshotStore(LogComponents parts, SnapshotFile newest) {
         this.parts = parts;
         this.newest = newest;
-        this.indexed = newest.snapshot().index();
-        readers.put(indexed, 1);
+        indexed.add(newest.snapshot().index());
+        readers.put(newest.snapshot().index(), 1);
     }
 
     /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
@@ -151,10 +163,9 @@ final class SnapshotStore {
 
     /** Lets the file of the previous snapshot go, because the {@link MessageIndex} no longer reads it. */
     void onNewestIndexed() {
-        long old = indexed;
-        indexed = newest.snapshot().index();
-        retain(indexed);
-        release(old);
+        while (indexed.size() > 1) {
+            release(indexed.remove());
+        }
     }
 
     /** Writes the summaries of full segments up to the index. Returns the first entry that is in no summary. */
@@ -163,7 +174,7 @@ final class SnapshotStore {
         long runsFrom = newest.logStart() + 1;
         Map<Segment, RunTable.Region> written = new LinkedHashMap<>();
         for (Segment segment : parts.writer.fullSegmentsUpTo(index)) {
-            if (!segment.isSummarized()) {
+            if (!segment.isSummarized() && !pendingSummaries.containsKey(segment)) {
                 parts.reserve.useFor(() -> written.put(segment, writeSummary(segment)));
             }
             runsFrom = segment.lastIndex() + 1;
@@ -172,13 +183,18 @@ final class SnapshotStore {
             parts.disk.sync();
         }
         // The summaries count only now, because the directory fsync may fail on a full disk.
-        for (Map.Entry<Segment, RunTable.Region> summary : written.entrySet()) {
+        pendingSummaries.putAll(written);
+        pendingSummaries
+                .keySet()
+                .removeIf(segment -> segment.isSummarized() || segment.isClosed() || segment.lastIndex() > index);
+        for (Map.Entry<Segment, RunTable.Region> summary : pendingSummaries.entrySet()) {
             Segment segment = summary.getKey();
             summarizedUpTo = segment.lastIndex();
             parts.messages.onRunsStored(
                     segment, RunTable.open(parts.records, parts.gate, summary.getValue()), summarizedUpTo);
             segment.markSummarized();
         }
+        pendingSummaries.clear();
         return Math.max(runsFrom, newest.runsFrom());
     }
 
@@ -194,6 +210,8 @@ final class SnapshotStore {
         try {
             parts.disk.sync();
             newest = published;
+            retain(published.snapshot().index());
+            indexed.add(published.snapshot().index());
         } catch (DiskFullException e) {
             throw new IOException("the snapshot was renamed, but " + e.getMessage(), e);
         }

@@ -10,6 +10,7 @@ import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.internal.wire.ByteSource;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WideLogTest {
     private static final LogOptions OPTIONS =
             LogFixture.SMALL.withSegmentBytes(256 << 10).withTailCacheBytes(0).withMetadataCacheBytes(64 << 10);
+
+    private static final LogOptions UNCACHED = OPTIONS.withSegmentBytes(4096).withMetadataCacheBytes(0);
 
     /** The queue whose messages are consumed at once. */
     private static final long BUSY = 1_000_000;
@@ -287,11 +290,136 @@ class WideLogTest {
     @ParameterizedTest
     @ValueSource(strings = {".seg", ".idx", ".snap"})
     void damageToABodyOrItsLocationAfterTheStartIsReported(String suffix) {
-        Node node = small().restarted();
+        Node node = new Node(small().files().restarted(), UNCACHED, 30);
         String name = node.names(suffix).get(0);
         node.files().flip(name, suffix.equals(".seg") ? 200 : node.files().bytes(name).length - 50, 1);
         assertThatThrownBy(node::drain).isInstanceOf(CorruptLogException.class).hasMessageContaining(name);
         assertThat(node.log.failure()).isNotNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".idx", ".snap"})
+    void aNodeWithASmallIndexCanBeBackedUpAndDrainedAfterItsFilesWereDamaged(String suffix) {
+        Node node = small().restarted();
+        for (int round = 0; round < 30; round++) { // replaced tables must give their room back
+            node.send(1, 0, 8, 8).snapshot();
+        }
+        node.names(suffix).forEach(name -> node.files().put(name, new byte[0]));
+
+        node.send(1, 30, 40, 0).snapshot().reclaim().backUp();
+        node.drain();
+
+        LongStream.rangeClosed(1, 30).forEach(queue -> node.log.messages().removed(queue, 1, 9));
+        node.send(1, 30, 40, 0).snapshot().reclaim().restarted().check(1, 10, 270);
+    }
+
+    /** Runs the check before every operation of the disk. */
+    private static void watch(Node node, Runnable check) {
+        node.disk.before(operation -> true, () -> {
+            check.run();
+            watch(node, check);
+        });
+    }
+
+    /** Readers that each hold a descriptor while they wait for another would wait forever. */
+    @Test
+    void aReaderNeedsOneFileDescriptor() {
+        Node node = new Node(small().files().restarted(), UNCACHED, 30);
+        int idle = node.files().open();
+        watch(node, () -> assertThat(node.files().open()).isLessThanOrEqualTo(idle + 1));
+
+        node.drain();
+    }
+
+    @Test
+    void aMergeNeedsFewFileDescriptors() {
+        Node node = new Node(new SimulatedDisk(), UNCACHED, 30);
+        for (int round = 0; round < 12; round++) {
+            int idle = node.send(1, 30, 8, 3_000).snapshot().files().open();
+            watch(node, () -> assertThat(node.files().open()).isLessThanOrEqualTo(idle + 3));
+            node.reclaim();
+        }
+
+        assertThat(node.names("carried-")).isNotEmpty().doesNotContain("carried-000000000001.seg");
+        node.drain();
+    }
+
+    /** A node survives that a background task runs out of memory. */
+    @Test
+    void aSnapshotThatRanOutOfMemoryAtAnyReadDoesNotHarmTheNext() {
+        for (int read = 1; ; read++) {
+            Node node = new Node(new SimulatedDisk(), UNCACHED, 100).send(2, 100, 12, 0);
+            node.log.messages().dropQueue(1);
+            node.snapshot();
+            node.append(0, 0, 2_000);
+            node.send(1, 0, 8, 8);
+            for (int queue = 200; queue < 230; queue++) {
+                node.log.messages().stored(queue, 1, 1, node.log.lastIndex(), 0);
+            }
+            AtomicLong left = new AtomicLong(read);
+            node.disk.before(operation -> operation.startsWith("open ") && left.decrementAndGet() == 0, () -> {
+                throw new OutOfMemoryError("direct buffer memory");
+            });
+            LogFixture.runAsBackgroundTask(node::snapshot);
+            if (left.get() > 0) {
+                assertThat(read).isGreaterThan(4);
+                return;
+            }
+
+            node.reclaim();
+            node.disk.before("sync"::equals, () -> LongStream.range(1, 100).forEach(n -> node.check(1 + n, 1, n)));
+            node.send(1, 0, 8, 8).snapshot();
+
+            assertThat(node.names(".snap")).hasSize(1);
+            node.restarted().check(100, 2, 199);
+        }
+    }
+
+    /** A crash can leave a file of an abandoned transfer, whose messages the node has since received as entries. */
+    @Test
+    void aCopyOfAQueuesLastMessageDoesNotHideTheEarlierOnesFromTheNextSnapshot() throws IOException {
+        Node node = new Node(new SimulatedDisk(), UNCACHED, 1);
+        SimulatedDisk files = node.send(1, 1, 8, 3_000)
+                .send(1, 2, 8, 3_000)
+                .snapshot()
+                .reclaim()
+                .files()
+                .restarted();
+        var parts = new LogComponents(files, LogFixture.INCARNATION, UNCACHED, BODIES, Runnable::run);
+        try (CompactedFileWriter leftover = parts.compacted.newWriter(2)) {
+            leftover.add(CompactedFileWriter.payload(1, 1, List.of(node.log.body(1, 1))));
+            leftover.add(CompactedFileWriter.payload(1, 3, List.of(node.log.body(1, 3))));
+            leftover.add(CompactedFileWriter.payload(BUSY, 1, List.of(new byte[1_000])));
+            leftover.publish();
+        }
+
+        new Node(files.killed(), UNCACHED, 1)
+                .reclaim()
+                .send(1, 0, 8, 8)
+                .snapshot()
+                .restarted()
+                .drain();
+    }
+
+    @Test
+    @Tag("gate")
+    void compactionHoldsFewLocationsEvenIfOneEntryHasThemAll() {
+        Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(16 << 20), 1);
+        long index = node.append(5_000, 40, 0);
+        for (int queue = 1; queue <= 100; queue++) {
+            for (int slot = 0; slot < 5_000; slot += 2) {
+                node.log.messages().stored(queue, 1 + slot / 2, 1, index, slot);
+            }
+        }
+        node.append(0, 0, 4 << 20);
+        node.snapshot();
+        long before = JvmHeap.live();
+        AtomicLong used = new AtomicLong();
+        node.disk.before("read log-000000000001.seg"::equals, () -> used.set(JvmHeap.live() - before));
+
+        node.log.reclaim();
+
+        assertThat(used.get()).isNotZero().isLessThan(6 << 20);
     }
 
     @Test
@@ -327,7 +455,7 @@ class WideLogTest {
 
     /** Stores locations in snapshots and summaries, compacts, and writes offsets. After a full disk it goes on. */
     private static void runWorkload(SimulatedDisk files, AtomicLong published) {
-        Node node = new Node(files, OPTIONS.withSegmentBytes(4096), 30);
+        Node node = new Node(files, UNCACHED, 30);
         for (int round = 0; round < 10; round++) {
             try {
                 published.set((round < 4 ? node.send(1, 30, 40, 0) : node.send(1, 30, 8, 1_500)).snapshot().sent);
