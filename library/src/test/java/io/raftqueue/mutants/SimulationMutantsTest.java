@@ -122,7 +122,7 @@ class SimulationMutantsTest {
         REDRIVE_IGNORES_THE_ERROR(NODES, "queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
         DEAD_LETTERS_MOVE_WITHOUT_LIMIT(NODES, "replica/DeadLetterMover", "|| bytes >= MAX_BYTES", ""),
         CLEANER_REWRITES_WITHOUT_LIMIT(NODES, "replica/LogCleaner", "bytes += body.length;", ""),
-        CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "replica/LogCleaner", "break;", "return null;"),
+        CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "replica/LogCleaner", "break;", "return List.of();"),
         CLEANER_WAITS_FOR_TOO_MUCH_GARBAGE(
                 NODES,
                 "queue/Cleaning",

@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the bodies that the leader rewrites so that the log can delete the released ones behind them. Not replicated:
@@ -22,7 +21,7 @@ final class Cleaning {
     private Cleaning() {}
 
     /** See {@link QueueState#findPinningBodies}. */
-    static @Nullable PinningBodies choose(Queues queues, long minDeadBytes, int limit) {
+    static List<PinningBodies> choose(Queues queues, long minDeadBytes, int limit) {
         List<QueueData> qualified = new ArrayList<>();
         long deadBytes = 0;
         Map<String, Long> sharers = sharers(queues);
@@ -35,12 +34,20 @@ final class Cleaning {
                 deadBytes += reclaimableBytes(queue, sharers, Map.of());
             }
         }
-        return deadBytes < minDeadBytes
-                ? null
-                : qualified.stream()
-                        .max(Comparator.comparingLong(queue -> queue.bodies.deadBytes()))
-                        .map(queue -> new PinningBodies(queue.name(), queue.uid(), oldest(queue, sharers, limit)))
-                        .orElse(null);
+        if (deadBytes < minDeadBytes) {
+            return List.of();
+        }
+        qualified.sort(Comparator.comparingLong(queue -> -queue.bodies.deadBytes()));
+        List<PinningBodies> chosen = new ArrayList<>();
+        int left = limit;
+        for (int i = 0; i < qualified.size() && left > 0 && deadBytes >= minDeadBytes; i++) {
+            QueueData queue = qualified.get(i);
+            List<StoredMessage> bodies = oldest(queue, sharers, left);
+            chosen.add(new PinningBodies(queue.name(), queue.uid(), bodies));
+            left -= bodies.size();
+            deadBytes -= reclaimableBytes(queue, sharers, Map.of());
+        }
+        return chosen;
     }
 
     /** Results are secondary bodies, so they do not hold up the cleaning of the primary ones. */

@@ -408,10 +408,11 @@ public final class QueueState {
     }
 
     /**
-     * Returns up to {@code limit} of the oldest bodies that prevent the log from deleting later ones, or null if rewriting
-     * them would free fewer than {@code deadBytes} in all queues together: see {@link Cleaning}.
+     * Returns up to {@code limit} of the oldest bodies that prevent the log from deleting later ones, beginning with
+     * the queue that has the most garbage. It stops when rewriting all other queues would free fewer than
+     * {@code deadBytes}: see {@link Cleaning}.
      */
-    public @Nullable PinningBodies findPinningBodies(long deadBytes, int limit) {
+    public List<PinningBodies> findPinningBodies(long deadBytes, int limit) {
         return Cleaning.choose(queues, deadBytes, limit);
     }
 

@@ -10,7 +10,6 @@ import io.raftqueue.internal.queue.QueueState.PinningBodies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the leader rewrite old messages that prevent the log from deleting many settled ones, because the log frees the
@@ -65,28 +64,35 @@ final class LogCleaner {
         since = now;
         pauseNanos = IDLE_NANOS;
         long limit = nearlyFull ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
-        PinningBodies old =
+        List<PinningBodies> old =
                 state.get().findPinningBodies(Math.min(limit, log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
-        if (old != null) {
+        if (!old.isEmpty()) {
             running = true;
-            rewriting.prepareAndSubmit(() -> read(old));
+            rewriting.prepareAndSubmitAll(() -> read(old));
         }
     }
 
-    private @Nullable Command read(PinningBodies old) {
-        List<Rewritten> rewritten = new ArrayList<>();
+    private List<Command> read(List<PinningBodies> queues) {
+        List<Command> commands = new ArrayList<>();
         long bytes = 0;
-        for (StoredMessage message : old.bodies()) {
-            byte[] body = log.body(message.bodyQueue(), message.body());
-            if (body != null) { // else it was removed meanwhile
-                rewritten.add(
-                        new Rewritten(message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
-                bytes += body.length;
+        for (int i = 0; i < queues.size() && bytes < MAX_REWRITE_BYTES; i++) {
+            PinningBodies old = queues.get(i);
+            List<Rewritten> rewritten = new ArrayList<>();
+            for (StoredMessage message : old.bodies()) {
+                byte[] body = log.body(message.bodyQueue(), message.body());
+                if (body != null) { // else it was removed meanwhile
+                    rewritten.add(new Rewritten(
+                            message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
+                    bytes += body.length;
+                }
+                if (bytes >= MAX_REWRITE_BYTES) {
+                    break;
+                }
             }
-            if (bytes >= MAX_REWRITE_BYTES) {
-                break;
+            if (!rewritten.isEmpty()) {
+                commands.add(new Rewrite(old.queue(), old.queueUid(), rewritten));
             }
         }
-        return rewritten.isEmpty() ? null : new Rewrite(old.queue(), old.queueUid(), rewritten);
+        return commands;
     }
 }

@@ -5,10 +5,13 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +25,7 @@ final class OwnCommand {
     private final OpenCalls calls;
     private final ClientSession session;
     private final LongSupplier sampledTime;
-    private CompletableFuture<Result> latest = CompletableFuture.completedFuture(new Result.Done());
+    private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
 
     OwnCommand(Environment env, OpenCalls calls, ClientSession session, LongSupplier sampledTime) {
         this.env = env;
@@ -40,37 +43,41 @@ final class OwnCommand {
     }
 
     void submit(Command command, long now) {
-        latest = new CompletableFuture<>();
-        submit(command, latest, now);
+        submitAll(List.of(command), now);
     }
 
     /**
      * @param prepare runs in the background, where it may read the log; returns null if there is nothing to submit
      */
     void prepareAndSubmit(Supplier<@Nullable Command> prepare) {
-        CompletableFuture<Result> done = new CompletableFuture<>();
-        latest = done;
+        prepareAndSubmitAll(() -> Stream.ofNullable(prepare.get()).toList());
+    }
+
+    /** Like {@link #prepareAndSubmit}, for commands that are done when all are, and have failed if one has. */
+    void prepareAndSubmitAll(Supplier<List<Command>> prepare) {
+        CompletableFuture<Void> prepared = new CompletableFuture<>();
+        latest = prepared;
         env.background().execute(() -> {
             try {
-                Command command = prepare.get();
-                env.raftThread().accept(() -> {
-                    if (command == null) {
-                        done.complete(new Result.Done());
-                    } else {
-                        submit(command, done, sampledTime.getAsLong());
-                    }
-                });
+                List<Command> commands = prepare.get();
+                env.raftThread().accept(() -> submitAll(commands, sampledTime.getAsLong()));
             } catch (RuntimeException | Error e) { // for example, out of memory
-                done.completeExceptionally(e);
+                prepared.completeExceptionally(e);
                 throw e;
             }
         });
     }
 
-    private void submit(Command command, CompletableFuture<Result> done, long now) {
-        Submission call = new Submission(command, done, late -> {}, now + DEADLINE_NANOS, now);
-        if (calls.admit(call)) {
-            session.add(call);
+    private void submitAll(List<Command> commands, long now) {
+        List<CompletableFuture<Result>> results = new ArrayList<>();
+        for (Command command : commands) {
+            CompletableFuture<Result> result = new CompletableFuture<>();
+            results.add(result);
+            Submission call = new Submission(command, result, late -> {}, now + DEADLINE_NANOS, now);
+            if (calls.admit(call)) {
+                session.add(call);
+            }
         }
+        latest = CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new));
     }
 }

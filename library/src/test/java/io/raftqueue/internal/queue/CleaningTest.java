@@ -49,10 +49,10 @@ class CleaningTest {
     }
 
     private List<Long> pinning(long minDeadBytes) {
-        QueueState.PinningBodies found = node.state.findPinningBodies(minDeadBytes, 100);
-        return found == null
-                ? List.of()
-                : found.bodies().stream().map(StoredMessage::id).toList();
+        return node.state.findPinningBodies(minDeadBytes, 100).stream()
+                .flatMap(found -> found.bodies().stream())
+                .map(StoredMessage::id)
+                .toList();
     }
 
     private Rewrite rewrite(String queue, List<StoredMessage> bodies) {
@@ -66,8 +66,9 @@ class CleaningTest {
     }
 
     private void clean(int limit) {
-        for (int round = 0; node.state.findPinningBodies(1, limit) != null; round++) {
-            QueueState.PinningBodies found = node.state.findPinningBodies(1, limit);
+        for (int round = 0; !node.state.findPinningBodies(1, limit).isEmpty(); round++) {
+            QueueState.PinningBodies found =
+                    node.state.findPinningBodies(1, limit).get(0);
             assertThat(found.bodies()).hasSizeBetween(1, limit);
             assertThat(round).isLessThan(100);
             node.apply(rewrite(found.queue(), found.bodies()));
@@ -83,8 +84,9 @@ class CleaningTest {
         delete("a", 2, 3);
         delete("b", 2, 4);
 
-        assertThat(node.state.findPinningBodies(5 * (100 + FRAME) + 1, 10)).isNull();
-        assertThat(node.state.findPinningBodies(5 * (100 + FRAME), 10).queue()).isEqualTo("b");
+        assertThat(node.state.findPinningBodies(5 * (100 + FRAME) + 1, 10)).isEmpty();
+        assertThat(node.state.findPinningBodies(5 * (100 + FRAME), 10).get(0).queue())
+                .isEqualTo("b");
     }
 
     @ParameterizedTest

@@ -25,7 +25,6 @@ import java.lang.management.ManagementFactory;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntFunction;
@@ -181,9 +180,9 @@ class LargeBacklogTest {
         apply(new Command.Take("big", 5));
 
         int rounds = 0;
-        for (; state.findPinningBodies(1, 1_000) != null; rounds++) {
+        for (; !state.findPinningBodies(1, 1_000).isEmpty(); rounds++) {
             assertThat(allocatedBy(() -> state.findPinningBodies(1, 10))).isLessThan(20_000);
-            QueueState.PinningBodies old = Objects.requireNonNull(state.findPinningBodies(1, 1_000));
+            QueueState.PinningBodies old = state.findPinningBodies(1, 1_000).get(0);
             apply(new Rewrite(
                     "big",
                     old.queueUid(),
@@ -202,7 +201,7 @@ class LargeBacklogTest {
         send("big", COUNT, i -> new OutgoingMessage(PLAIN, -1, -1));
         apply(new Command.Take("big", COUNT));
 
-        assertThat(state.findPinningBodies(1, 1_000)).isNull();
+        assertThat(state.findPinningBodies(1, 1_000)).isEmpty();
     }
 
     @Test

@@ -178,7 +178,8 @@ class ManyOutcomesTest {
         queues.apply(new DeliveryCommand.PurgeDead("q"));
         assertThat(queues.bodiesInLog()).isEqualTo(21);
 
-        QueueState.PinningBodies pinning = queues.state.findPinningBodies(1, 100);
+        QueueState.PinningBodies pinning =
+                queues.state.findPinningBodies(1, 100).get(0);
         var rewrite = new Rewrite(
                 "q",
                 pinning.queueUid(),
@@ -190,7 +191,7 @@ class ManyOutcomesTest {
         queues.restart();
         assertThat(queues.bodiesInLog()).isEqualTo(1);
         assertThat(result(1)).isEqualTo("result 1");
-        assertThat(queues.state.findPinningBodies(1, 100)).isNull();
+        assertThat(queues.state.findPinningBodies(1, 100)).isEmpty();
     }
 
     @Test

@@ -22,7 +22,6 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
@@ -278,7 +277,7 @@ class QueueStateTest {
         apply(4, new DeliveryCommand.PassTime("orders"), changes);
         assertThat(removed).isEmpty();
 
-        QueueState.PinningBodies pinning = Objects.requireNonNull(state.findPinningBodies(10_000, 10));
+        QueueState.PinningBodies pinning = state.findPinningBodies(10_000, 10).get(0);
         assertThat(pinning.bodies()).containsExactly(new StoredMessage(1, pinning.queueUid(), 1));
         var rewrittenBody = new Rewritten(1, pinning.queueUid(), 1, body);
         apply(5, new Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
@@ -287,7 +286,7 @@ class QueueStateTest {
         assertThat(state.stats("orders").deliveries().headTracked())
                 .as("it takes no heap")
                 .isFalse();
-        assertThat(state.findPinningBodies(10_000, 10)).isNull();
+        assertThat(state.findPinningBodies(10_000, 10)).isEmpty();
         assertThat(((Result.Taken) apply(6, new Command.Take("orders", 1), changes)).firstId())
                 .isEqualTo(1);
     }
@@ -309,14 +308,13 @@ class QueueStateTest {
             apply(serial++, new DeliveryCommand.Delete("long", id), Changes.NONE);
         }
         int rewritten = 0;
-        QueueState.PinningBodies old = state.findPinningBodies(100_000, 10);
-        while (old != null) {
+        for (QueueState.PinningBodies old : state.findPinningBodies(100_000, queues)) {
             StoredMessage one = old.bodies().get(0);
             var rewrittenBody = new Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
             apply(serial++, new Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)), Changes.NONE);
             rewritten++;
-            old = state.findPinningBodies(100_000, 10);
         }
+        assertThat(state.findPinningBodies(100_000, 10)).isEmpty();
         assertThat(rewritten).isBetween(queues / 2, queues - 1);
     }
 

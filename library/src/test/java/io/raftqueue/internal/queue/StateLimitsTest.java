@@ -83,7 +83,7 @@ class StateLimitsTest {
         assertThat(node.apply(new Command.Purge("q"))).isEqualTo(new Result.Purged(4_100));
         assertThat(node.messages("q")).isEmpty();
         node.restart();
-        assertThat(node.state.findPinningBodies(1, 1)).isNull();
+        assertThat(node.state.findPinningBodies(1, 1)).isEmpty();
         assertThat(node.state.findDueQueue(node.time)).isEqualTo("q");
         node.send("q", body("new", 3));
 

@@ -56,7 +56,7 @@ class TopicLimitsTest {
     void cleanerWritesNoMoreForAllSubscribersThanItFrees(int subscribers, int takenPerDelayed, boolean rewrites) {
         node.apply(subscribe("t", subscribers));
         publishAndTake(BODY, takenPerDelayed);
-        assertThat(node.state.findPinningBodies(1, 100) != null).isEqualTo(rewrites);
+        assertThat(!node.state.findPinningBodies(1, 100).isEmpty()).isEqualTo(rewrites);
     }
 
     @Test
@@ -67,7 +67,7 @@ class TopicLimitsTest {
         for (int i = 0; i < 10; i++) {
             publishAndTake(BODY.withHeaders(Map.of("to", "" + i)), 2);
         }
-        assertThat(node.state.findPinningBodies(1, 100)).isNotNull();
+        assertThat(node.state.findPinningBodies(1, 100)).isNotEmpty();
     }
 
     @Test
@@ -75,7 +75,7 @@ class TopicLimitsTest {
         node.apply(subscribe("t", 10));
         publishAndTake(BODY, 2);
         IntStream.range(1, 10).forEach(i -> node.apply(new Command.Purge("s" + i)));
-        assertThat(node.state.findPinningBodies(1, 100)).isNotNull();
+        assertThat(node.state.findPinningBodies(1, 100)).isNotEmpty();
     }
 
     /** A backup has the consumed messages behind a waiting one once for each subscriber. */
@@ -84,8 +84,8 @@ class TopicLimitsTest {
         node.apply(subscribe("t", 10));
         publishAndTake(BODY, 20);
         long consumed = 100L * BODY.size();
-        assertThat(node.state.findPinningBodies(10 * consumed, 100)).isNotNull();
-        assertThat(node.state.findPinningBodies(11 * consumed, 100)).isNull();
+        assertThat(node.state.findPinningBodies(10 * consumed, 100)).isNotEmpty();
+        assertThat(node.state.findPinningBodies(11 * consumed, 100)).isEmpty();
     }
 
     private void publishAndTake(MessageBody body, int takenPerDelayed) {

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +41,24 @@ class LogCleanerTest {
         long primary = node.core.state().stats("jobs").uid();
         List<StoredMessage> waiting = node.core.state().messages("jobs", Set.of(StoredState.DELAYED), 0, REMINDERS);
         assertThat(waiting).hasSize(REMINDERS).noneMatch(message -> message.bodyQueue() == primary);
+    }
+
+    @Test
+    void oneRewriteCleansManyQueues() {
+        SimulatedMember node = scenario.leader();
+        var reminder = new SendingCommand.OutgoingMessage(body(1), 1_000_000, -1);
+        List<CompletableFuture<Result>> calls = new ArrayList<>();
+        for (int queue = 0; queue < 600; queue++) {
+            calls.add(scenario.submit(node, new SendingCommand.SendEach("q" + queue, List.of(reminder)), 20));
+            calls.add(scenario.submit(node, new Command.Send("q" + queue, body(500)), 20));
+            calls.add(scenario.submit(node, new Command.Take("q" + queue, 1), 20));
+        }
+        calls.forEach(scenario::awaitResult);
+
+        scenario.advance(3);
+
+        assertThat(node.core.state().findPinningBodies(node.core.log.options().segmentBytes(), 1))
+                .isEmpty();
     }
 
     private static MessageBody body(int bytes) {

@@ -381,7 +381,8 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
         if (dead + stats.depth() + stats.deliveries().leased() == 0) {
             List<StoredMessage> delayed = state.messages(QUEUE, EnumSet.of(StoredState.DELAYED), 0, Integer.MAX_VALUE);
-            cleaned |= state.findPinningBodies(nodes.logOptions.segmentBytes(), 1) == null;
+            cleaned |=
+                    state.findPinningBodies(nodes.logOptions.segmentBytes(), 1).isEmpty();
             if (cleaned) {
                 checkGarbage(stats, delayed);
                 activeMembers.forEach(this::checkBodies);

@@ -114,9 +114,9 @@ class SnapshotsOnBusyDiskTest {
             scenario.awaitResult(scenario.submit(node, new Command.Take("default", 1, 0), 20));
         }
         scenario.advance(10);
-        assertThat(node.core.state().findPinningBodies(4096, 10)).isNotNull();
+        assertThat(node.core.state().findPinningBodies(4096, 10)).isNotEmpty();
         node.noMemoryForBodies = false;
-        scenario.within(20, () -> node.core.state().findPinningBodies(4096, 10) == null);
+        scenario.within(20, () -> node.core.state().findPinningBodies(4096, 10).isEmpty());
     }
 
     @Test
