@@ -28,6 +28,13 @@ public record ClientCommand(long session, long request, int position, Command co
         }
     }
 
+    /** Returns the replacement for a command, with the numbers of that command if it is a client's. */
+    public static Command replacing(Command original, Command replacement) {
+        return original instanceof ClientCommand client
+                ? new ClientCommand(client.session, client.request, client.position, replacement)
+                : replacement;
+    }
+
     @Override
     public String queue() {
         return command.queue();

@@ -38,6 +38,7 @@ public sealed interface Command
                 Subscribe,
                 Unsubscribe,
                 LimitOutcomes,
+                ForgetRecords,
                 Rewrite,
                 ShortenDelays,
                 ExtendExpiry,

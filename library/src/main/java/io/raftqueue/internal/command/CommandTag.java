@@ -70,7 +70,8 @@ public enum CommandTag {
     ACK_WITH_RESULTS(49, 9, AckWithResults::read),
     LIMIT_OUTCOMES(50, 9, (queue, in, bodies) -> new LimitOutcomes(queue, in.getNumber("bytes for outcomes"))),
     STORE_PROGRESS(51, 10, StoreProgress::read),
-    CANCEL_MESSAGE(52, 10, (queue, in, bodies) -> new CancelMessage(queue, in.getNumber("id")));
+    CANCEL_MESSAGE(52, 10, (queue, in, bodies) -> new CancelMessage(queue, in.getNumber("id"))),
+    FORGET_RECORDS(53, 10, ForgetRecords::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -84,4 +84,6 @@ public interface CommandVisitor<C> {
     Result visit(Rewrite command, C context);
 
     Result visit(LimitOutcomes command, C context);
+
+    Result visit(ForgetRecords command, C context);
 }

@@ -62,6 +62,11 @@ public record MemoryLimits(long heap) {
         return heap / 64;
     }
 
+    /** What the records of acks, and likewise those of sends, keep when the state exceeds {@link #stateWithReserve}. */
+    public long retryRecords() {
+        return heap / 128;
+    }
+
     /** The log's index, which is part of the state's account. Near this limit, the longest queues refuse all sends. */
     public long logIndex() {
         return heap / 4;

@@ -50,4 +50,9 @@ public record ShareRule(int factor) {
     public long roomWithMargin(long held, long remaining, long capacity) {
         return room(held, held <= capacity / TINY_DIVISOR ? remaining : remaining - capacity / MARGIN_DIVISOR);
     }
+
+    /** Like {@link #room}, for a part of the resource that is only for users that hold next to nothing even after they have grown. */
+    public long roomWhileTiny(long held, long remaining, long capacity) {
+        return Math.min(room(held, remaining), Math.max(0, capacity / TINY_DIVISOR - held));
+    }
 }

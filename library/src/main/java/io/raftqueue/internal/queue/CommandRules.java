@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandVisitor;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.PurgeTenant;
@@ -147,6 +148,13 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     @Override
     public Result visit(AckWithResults command, BatchContext batch) {
         return OutcomeRules.ack(command, touch(command, command.queueUid(), batch), batch);
+    }
+
+    @Override
+    public Result visit(ForgetRecords command, BatchContext batch) {
+        batch.queues.settled.forget(command.acks());
+        batch.sends.recent.forget(command.sends());
+        return new Result.Done();
     }
 
     @Override

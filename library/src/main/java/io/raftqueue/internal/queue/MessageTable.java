@@ -122,6 +122,7 @@ final class MessageTable {
     private long notes;
 
     private long noteBytes;
+    private int progressValues;
     private int undelivered;
     private long reads;
 
@@ -183,6 +184,15 @@ final class MessageTable {
     /** Returns the approximate size of the bodies, error texts and progress values in the log. */
     long logBytes() {
         return BodyQueue.estimatedLogBytes(rows.size() + notes, bytes + metadataBytes + noteBytes);
+    }
+
+    /** Returns the part of {@link #logBytes} that error texts and progress take. */
+    long noteLogBytes() {
+        return BodyQueue.estimatedLogBytes(notes, noteBytes);
+    }
+
+    int progressValues() {
+        return progressValues;
     }
 
     /** Includes the log's index of the bodies, which takes up to 4 bytes for each. */
@@ -268,6 +278,7 @@ final class MessageTable {
         metadataBytes += sign * message.metadataBytes;
         undelivered += message.entry == 0 ? sign : 0;
         notes += sign * (Long.signum(message.errorBody) + (long) Long.signum(message.progressBody));
+        progressValues += sign * Long.signum(message.progressBody);
         noteBytes += (long) sign * (message.errorBytes + message.progressBytes);
     }
 

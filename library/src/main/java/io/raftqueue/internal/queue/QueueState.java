@@ -320,6 +320,28 @@ public final class QueueState {
         return queues.sends().isRetry(command.unwrap(), time);
     }
 
+    /** Returns how many messages of a command have an idempotency key that is known. */
+    public long storedKeys(Command command) {
+        return queues.sends().storedKeys(command.unwrap(), time);
+    }
+
+    /** Returns the heap bytes of the records of settled deliveries, or 0 if there are none. */
+    public long ackRecordBytes() {
+        return queues.settled.isEmpty() ? 0 : queues.settled.heapBytes();
+    }
+
+    /** Returns the heap bytes of the records of sends with a retry id, or 0 if there are none. */
+    public long sendRecordBytes() {
+        return queues.sends().recent.isEmpty() ? 0 : queues.sends().recent.heapBytes();
+    }
+
+    /** Whether this message is tracked and has no progress yet. */
+    public boolean lacksProgress(String queue, long id) {
+        QueueData data = queues.find(queue);
+        TrackedMessage message = data == null ? null : data.tracked.find(id);
+        return message != null && message.progressBody == 0;
+    }
+
     /** Returns the stats of all queues, sorted by name. */
     public List<ReplicatedQueueStats> allStats() {
         return queues.all().stream().map(QueueData::stats).toList();

@@ -189,11 +189,13 @@ final class Queues {
         long results = outcomes == null ? 0 : outcomes.logBytes();
         return new QueueUsage(
                 queue.tracked.size(),
+                queue.tracked.progressValues(),
                 queue.indexedBytes,
                 sends.keys.heapBytes(queue),
                 outcomes == null ? 0 : outcomes.indexedBytes,
                 queue.logBytes() + results,
-                results);
+                results,
+                queue.tracked.noteLogBytes());
     }
 
     void onUsageChanged(String queue) {

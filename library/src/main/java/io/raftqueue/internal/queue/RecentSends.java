@@ -47,6 +47,17 @@ public final class RecentSends {
         }
     }
 
+    /** Evicts up to so many of the oldest records before they have expired. */
+    void forget(int count) {
+        for (int i = 0; i < count && !isEmpty(); i++) {
+            table.removeFirst();
+        }
+    }
+
+    boolean isEmpty() {
+        return table.size() == 0;
+    }
+
     void write(Image image) {
         table.write(image);
     }

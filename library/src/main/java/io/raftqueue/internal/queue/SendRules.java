@@ -142,6 +142,20 @@ final class SendRules {
         return command instanceof SendingCommand.AckAndSend ack && previousResult(ack) != null;
     }
 
+    /** See {@link QueueState#storedKeys}. */
+    long storedKeys(Command command, long time) {
+        if (command instanceof SendingCommand.SendEach each) {
+            return each.sendings().stream()
+                    .filter(item -> hasStoredKey(each.queue(), item.message(), time))
+                    .count();
+        }
+        return command instanceof SendingCommand.SendMany many
+                ? many.sends().stream()
+                        .filter(send -> hasStoredKey(send.queue(), send.message(), time))
+                        .count()
+                : 0;
+    }
+
     private boolean isRecent(SendingCommand.SendEach command, long time) {
         String retryId = command.mode() == null ? null : command.mode().retryId();
         QueueData queue = queues.find(command.queue());

@@ -87,12 +87,23 @@ final class SettledDeliveries {
     /** Returns the time before which {@link #evictExpired} has no effect. */
     long nextDue() {
         if (minutes.isEmpty()) {
-            return records.start() == records.end() ? Long.MAX_VALUE : 0;
+            return isEmpty() ? Long.MAX_VALUE : 0;
         }
         Minute first = minutes.getFirst();
         return first.end() <= records.start()
                 ? 0
                 : Math.min(first.time() + RETENTION_MILLIS, minutes.getLast().time() + MINUTE);
+    }
+
+    /** Evicts up to so many of the oldest records before they have expired. */
+    void forget(int count) {
+        for (int i = 0; i < count && !isEmpty(); i++) {
+            evictOldest();
+        }
+    }
+
+    boolean isEmpty() {
+        return records.start() == records.end();
     }
 
     private void evictOldest() {

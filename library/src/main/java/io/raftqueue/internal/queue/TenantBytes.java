@@ -52,7 +52,8 @@ final class TenantBytes {
         return message == null || message.state.isDead() != ifDead
                 ? 0
                 : BodyQueue.estimatedLogBytes(
-                        message.errorBody > 0 ? 2 : 1, message.bytes + message.metadataBytes + message.errorBytes);
+                        1L + Long.signum(message.errorBody) + Long.signum(message.progressBody),
+                        message.bytes + message.metadataBytes + message.errorBytes + message.progressBytes);
     }
 
     void purge() {

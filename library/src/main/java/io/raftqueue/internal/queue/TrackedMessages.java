@@ -153,6 +153,15 @@ final class TrackedMessages {
         return live.logBytes() + dead.logBytes();
     }
 
+    /** See {@link MessageTable#noteLogBytes}. */
+    long noteLogBytes() {
+        return live.noteLogBytes() + dead.noteLogBytes();
+    }
+
+    int progressValues() {
+        return live.progressValues();
+    }
+
     /**
      * Includes room for failures. Leases of these messages are never rejected, so they must not take more than a third
      * above this if all fail: that still fits between the heap limit for sends and the end of the reserve.

@@ -1,8 +1,11 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -80,27 +83,45 @@ final class Admission {
 
     /** See {@link SessionHost#admit}. */
     boolean begin(Submission call) {
-        if (call.command().unwrap() instanceof DeliveryCommand.Lease) {
-            Command lease = capacity.heap.restrict(call.command(), stats);
-            call.restrictTo(lease, Growth.of(lease, stats));
-        }
-        RaftQueueException refusal = capacity.heap.rejection(call.command(), call.growth());
-        if (refusal == null) {
-            refusal = capacity.disk.rejection(call.command(), call.growth());
-        }
-        if (refusal != null) {
-            if (!isRetry(call)) {
-                refuse(call, refusal);
-                return false;
-            }
-            call.restrictTo(call.command(), Growth.NONE);
-        }
-        boolean begun = call.begin();
+        boolean begun = (fitsAnyShare(call) || judge(call)) && call.begin();
         if (begun) {
             capacity.heap.reserve(call.growth());
             capacity.disk.reserve(call.growth());
         }
         return begun;
+    }
+
+    /** Decides the common case without reading the command or the state. */
+    private boolean fitsAnyShare(Submission call) {
+        Growth growth = call.growth();
+        return growth.equals(Growth.NONE)
+                || (growth.isPlainSend()
+                        && capacity.heap.admitsPlainSend(call.size)
+                        && capacity.disk.admitsSend(call.size));
+    }
+
+    /** Restricts a call to what fits. Returns false if it was refused, or waits until this member has caught up. */
+    private boolean judge(Submission call) {
+        if (call.command().unwrap() instanceof DeliveryCommand.Lease) {
+            Command lease = capacity.heap.restrict(call.command(), stats);
+            call.restrictTo(lease, Growth.of(lease, stats));
+        } else {
+            call.restrictTo(capacity.disk.restrict(call.command()), call.growth());
+        }
+        RaftQueueException refusal = capacity.heap.rejection(call.command(), call.growth());
+        if (refusal == null) {
+            refusal = capacity.disk.rejection(call.command(), call.growth());
+        }
+        if (refusal instanceof MessageTooLargeException) {
+            call.reject(refusal); // a retry would also pass through every member
+            return false;
+        } else if (refusal != null && !isRetry(call)) {
+            refuse(call, refusal);
+            return false;
+        } else if (refusal != null) {
+            call.restrictTo(call.command(), Growth.NONE);
+        }
+        return true;
     }
 
     void release(Growth growth) {
@@ -122,11 +143,31 @@ final class Admission {
         var upToDate = new CompletableFuture<Void>();
         var unused = upToDate.whenComplete((done, failure) -> env.raftThread().accept(() -> {
             if (isRetry(call)) {
+                // A client's session would refuse the command if later ones have overtaken it.
+                if (call.command() instanceof ClientCommand client) {
+                    call.restrictTo(client.command(), call.growth());
+                }
                 session.add(call);
             } else {
-                call.reject(failure instanceof RaftQueueException unconfirmed ? unconfirmed : refusal);
+                call.reject(
+                        failure instanceof RaftQueueException unconfirmed
+                                ? unconfirmed
+                                : withStoredPart(refusal, call.command()));
             }
         }));
         readBarrier.accept(OpenCall.read(upToDate, call.deadline, call.since));
+    }
+
+    /** A batch is refused as a whole, but its sender must not take the messages for lost whose keys are known. */
+    private RaftQueueException withStoredPart(RaftQueueException refusal, Command command) {
+        long stored = state.get().storedKeys(command);
+        if (stored == 0) {
+            return refusal;
+        }
+        String text = "not applied: an earlier send stored " + stored + " of these " + command.bodies()
+                + " messages, and the others were " + refusal.getMessage();
+        return refusal instanceof StorageFullException
+                ? new StorageFullException(refusal.errorCause(), text)
+                : new OverloadedException(refusal.errorCause(), text);
     }
 }

@@ -73,8 +73,9 @@ final class Capacity {
         }
         if (sampledChecks != watch.checks()) {
             sampledChecks = watch.checks();
-            disk.onSpace(env.self().incarnation(), diskSpace());
             disk.setLogBytes(env.log().diskBytes());
+            disk.setLayout(watch.stats().watermarkBytes(), env.log().options().segmentBytes());
+            disk.onSpace(env.self().incarnation(), diskSpace());
         }
         if (now - refreshAt >= 0) {
             refreshAt = now + REFRESH_NANOS;

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.DeliveryCommand.PassTime;
+import io.raftqueue.internal.command.ForgetRecords;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,8 @@ final class LeaderMaintenance {
     private final CurrentState state;
     private final ClusterWallClock wallClock;
     private final OwnCommand expiring;
+    private final HeapCapacity heap;
+    private final OwnCommand forgetting;
     private final LogCleaner cleaner;
     private final DeadLetterMover deadLetters;
     private final RedriveDriver redrives;
@@ -35,12 +39,16 @@ final class LeaderMaintenance {
             CurrentState state,
             ClusterWallClock wallClock,
             OwnCommand expiring,
+            HeapCapacity heap,
+            OwnCommand forgetting,
             LogCleaner cleaner,
             DeadLetterMover deadLetters,
             RedriveDriver redrives) {
         this.state = state;
         this.wallClock = wallClock;
         this.expiring = expiring;
+        this.heap = heap;
+        this.forgetting = forgetting;
         this.cleaner = cleaner;
         this.deadLetters = deadLetters;
         this.redrives = redrives;
@@ -70,6 +78,10 @@ final class LeaderMaintenance {
             if (queue != null) {
                 expiring.submit(new PassTime(queue), now);
             }
+        }
+        ForgetRecords excess = forgetting.isDone() ? heap.recordsToForget() : null;
+        if (excess != null) {
+            forgetting.submit(excess, now);
         }
         deadLetters.tick(now);
         redrives.tick(now);

@@ -126,6 +126,8 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 state,
                 wallClock,
                 newOwnCommand(),
+                heap,
+                newOwnCommand(),
                 new LogCleaner(log, state, disk, newOwnCommand()),
                 new DeadLetterMover(log, state, diskSpace, newOwnCommand()),
                 new RedriveDriver(log, state, heap, diskSpace, wallClock, newOwnCommand()));

@@ -13,6 +13,7 @@ import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
@@ -333,7 +334,9 @@ class RestartAfterEveryCommandTest {
                 case 48 ->
                     random.nextBoolean()
                             ? new SendingCommand.Cancel(queue, "n" + random.nextInt(2))
-                            : new CancelMessage(queue, anyId(queue));
+                            : random.nextBoolean()
+                                    ? new CancelMessage(queue, anyId(queue))
+                                    : new ForgetRecords(queue, 2, 1);
                 case 49, 50 ->
                     new Command.Configure(
                             queue,

@@ -6,22 +6,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.SendingCommand.SendEach;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.Shortage;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +35,13 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Admission in a simulated cluster whose members have small or unequal heaps and disks. */
 @Tag("deterministic")
@@ -111,7 +120,7 @@ class CapacityScenariosTest {
                 new SendingCommand.AckAndSend(
                         "source",
                         leased.queueUid(),
-                        new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
+                        new Delivery(leased.firstId(), leased.entry()),
                         Collections.nCopies(2, new SendingCommand.TargetedSend("q", delayed))));
         sends.forEach(this::apply);
         List<Result> answers = sends.stream().map(this::apply).toList();
@@ -136,10 +145,13 @@ class CapacityScenariosTest {
                 apply(new DeliveryCommand.Nack(
                         "q",
                         leased.queueUid(),
-                        List.of(new DeliveryCommand.Delivery(leased.firstId(), leased.entry())),
+                        List.of(new Delivery(leased.firstId(), leased.entry())),
                         DeliveryCommand.NackType.REJECT,
                         0,
                         null));
+            }
+            if (scenario.leader().core.capacity.usages.of("q").disk() > SPACE * 3 / 4) {
+                scenario.advance(1); // only a measurement shows the overhead of the simulation's tiny segments
             }
             return new Command.Send("q", body(50_000, null, null));
         });
@@ -176,6 +188,153 @@ class CapacityScenariosTest {
 
         assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98, null, null))))
                 .isNull();
+    }
+
+    /** The retry waits until the member has caught up, and the client's next command overtakes it. */
+    @Test
+    void laggingMemberRecognizesTheKeysOfAClientThatHasSentMoreSince() {
+        SimulatedMember lagging = scenario.followers().get(0);
+        restart(lagging, SMALL_HEAP);
+        Command send = keyed(900);
+        scenario.network = (to, message) -> to != lagging;
+        Result first = apply(send);
+
+        var other = submit(lagging, keyed(900));
+        var retry = submit(lagging, new ClientCommand(1, 1, 0, send));
+        var next = submit(lagging, new ClientCommand(1, 1, 1, new Command.Send("q", body(8, null, null))));
+        scenario.step();
+        scenario.network = (to, message) -> true;
+
+        assertThat(scenario.awaitResult(retry)).isEqualTo(first);
+        assertThat(List.of(other, next)).allSatisfy(call -> assertThat(call).isCompleted());
+    }
+
+    @Test
+    void refusalOfABatchSaysHowManyOfItsMessagesAreStored() {
+        useSmallDisks();
+        SendEach batch = keyed(3_000);
+        apply(new SendEach("q", batch.sendings().subList(0, 2)));
+
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        assertThat(refusal(batch))
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageStartingWith("not applied: an earlier send stored 2 of these 3000 messages");
+
+        scenario.nodes.members.forEach(member -> member.disk.capacity(WATERMARK));
+        scenario.advance(2);
+        assertThat(refusal(batch))
+                .isInstanceOf(StorageFullException.class)
+                .hasMessageStartingWith("not applied: an earlier send stored 2 of these 3000 messages");
+        assertThat(refusal(keyed(2))).hasMessageStartingWith("not stored");
+    }
+
+    @Test
+    void batchThatTheSmallestVoterCannotHoldIsRefused() {
+        SimulatedMember small = scenario.followers().get(0);
+        restart(small, 128 << 20);
+
+        assertThat(refusal(new Command.SendAll("q", Collections.nCopies(26, body(1_000_000, null, null)))))
+                .isInstanceOf(MessageTooLargeException.class)
+                .hasMessageContaining(small.name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void errorTextsAndProgressStopBeforeTheWatermark(boolean progress) {
+        useSmallDisks();
+        sendSmall("q", 700, "large");
+
+        for (int round = 0; round < 140; round++) {
+            var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 5, 0, 0, 7));
+            List<CompletableFuture<Result>> nacks = new ArrayList<>();
+            for (Delivery delivery : deliveries(leased)) {
+                MessageBody note = body(4_000, null, null);
+                if (progress) {
+                    var unused = submit(scenario.leader(), new StoreProgress("q", leased.queueUid(), delivery, note));
+                }
+                nacks.add(submit(
+                        scenario.leader(),
+                        new DeliveryCommand.Nack(
+                                "q",
+                                leased.queueUid(),
+                                List.of(delivery),
+                                DeliveryCommand.NackType.RETRY,
+                                600_000,
+                                progress ? null : note)));
+            }
+            nacks.forEach(scenario::awaitResult);
+        }
+
+        assertThat(scenario.leader().core.state().stats("q").deliveries().delayed())
+                .isEqualTo(700);
+        assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isBetween(SPACE * 3L / 4, (long) SPACE);
+        scenario.advance(2);
+        assertEveryMemberNames("tenant large of queue q takes");
+    }
+
+    @Test
+    void aFewJobsStillStoreTheirProgressBelowTheWatermark() {
+        useSmallDisks();
+        sendSmall("q", 100, null);
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 100, 0, 0, 7));
+        scenario.nodes.members.forEach(member -> member.disk.capacity(WATERMARK));
+        scenario.advance(2);
+        var jobs = deliveries(leased).iterator();
+
+        assertThat(fill(() -> new StoreProgress("q", leased.queueUid(), jobs.next(), body(4_000, null, null)))
+                        .errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "q"));
+        assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isGreaterThan(WATERMARK / 16);
+    }
+
+    /** Acks are never refused, so nothing but forgetting can bound their records. */
+    @Test
+    void recordsForRetriesAreForgottenEarlyOnlyIfTheHeapCannotHoldThem() {
+        sendSmall("q", 12_000, null);
+        List<Command> acks = new ArrayList<>();
+        while (scenario.leader().core.state().stats("q").depth() > 0) {
+            var lease = new DeliveryCommand.Lease("q", 1_000, 0, 0, 7);
+            var first = (Result.Leased) apply(lease);
+            apply(new DeliveryCommand.Nack(
+                    "q", first.queueUid(), deliveries(first), DeliveryCommand.NackType.RETRY, 0, null));
+            acks.add(new DeliveryCommand.Ack("q", first.queueUid(), deliveries((Result.Leased) apply(lease))));
+            apply(acks.get(acks.size() - 1));
+        }
+        List<Command> sends = IntStream.range(0, 3_000)
+                .<Command>mapToObj(i -> new SendEach(
+                        "q",
+                        List.of(new OutgoingMessage(body(8, null, null), -1, -1)),
+                        new SendingCommand.SendMode(true, true, "invocation " + i)))
+                .toList();
+        var sent = sends.stream()
+                .limit(2_999)
+                .map(send -> submit(scenario.leader(), send))
+                .toList();
+        sent.forEach(scenario::awaitResult);
+        scenario.advance(1);
+        Result newest = apply(sends.get(2_999));
+        restart(scenario.followers().get(0), 5 * SMALL_HEAP);
+        assertThat(apply(acks.get(0))).isEqualTo(new Result.Settled(List.of()));
+
+        restart(scenario.followers().get(0), SMALL_HEAP);
+
+        assertThat(scenario.nodes.members)
+                .allSatisfy(member ->
+                        assertThat(member.core.capacity.heap.used()).isLessThanOrEqualTo(SMALL_HEAP / 16 * 11));
+        assertThat(((Result.Settled) apply(acks.get(0))).stale()).isNotEmpty();
+        assertThat(apply(acks.get(acks.size() - 1))).isEqualTo(new Result.Settled(List.of()));
+        assertThat(apply(sends.get(2_999))).isEqualTo(newest);
+    }
+
+    private void sendSmall(String queue, int count, String tenant) {
+        apply(new Command.SendAll(
+                queue, Stream.generate(() -> body(8, tenant, null)).limit(count).toList()));
+    }
+
+    private static List<Delivery> deliveries(Result.Leased leased) {
+        return IntStream.range(0, leased.count())
+                .mapToObj(i -> new Delivery(leased.firstId() + i, leased.entry()))
+                .toList();
     }
 
     private void assertEveryMemberNames(String culprit) {
@@ -218,7 +377,7 @@ class CapacityScenariosTest {
         return new MessageBody(payload, "", tenant == null ? Map.of() : Map.of(ReservedHeaders.TENANT, tenant), 0, key);
     }
 
-    private Command keyed(int count) {
+    private SendEach keyed(int count) {
         return new SendEach(
                 "q",
                 Stream.generate(() -> new OutgoingMessage(body(8, null, "k" + number), -1, -1))

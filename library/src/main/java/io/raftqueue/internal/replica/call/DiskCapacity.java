@@ -3,9 +3,12 @@ package io.raftqueue.internal.replica.call;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.TenantUsage;
@@ -21,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares the disk space above the watermark, so that the largest queue or tenant is refused before the watermark stops all of
- * them. A queue may grow while it holds at most 16 times what remains, and likewise a tenant within its queue.
+ * them. A queue may grow while it holds at most 48 times what remains, and likewise a tenant within its queue. So a
+ * lone queue gets 96 % of the space, and a lone tenant 93 %.
+ *
+ * <p>The log allocates a segment at a time, so the space of the last one is only for tiny queues.
  *
  * <p>What remains is the space that a majority of the voters has. A leader with less hands over at its own watermark.
  *
@@ -31,7 +37,10 @@ public final class DiskCapacity {
     /** The space of a member that has no watermark, or has not reported. It is small enough for sums. */
     public static final long UNLIMITED = PeerMessage.MemberReport.MAX_BYTES;
 
-    private static final ShareRule RULE = new ShareRule(16);
+    private static final ShareRule RULE = new ShareRule(48);
+
+    /** Error texts and progress may take this part of the watermark, in equal parts for all queues. */
+    private static final int NOTE_RESERVE_DIVISOR = 16;
 
     /** The space of a member, and the two totals at the time when it became known. */
     private record Sample(long space, long appliedBytes, long heldBytes) {}
@@ -41,6 +50,8 @@ public final class DiskCapacity {
     private final Map<UUID, Sample> samples = new HashMap<>();
     private List<UUID> voters = List.of();
     private long appliedBytes;
+    private long watermark;
+    private volatile long segmentBytes;
 
     private volatile long remaining = UNLIMITED;
     private volatile long logBytes = UNLIMITED;
@@ -75,8 +86,16 @@ public final class DiskCapacity {
         /** An ack that sends frees the space of its own message, so its targets count as half their size. */
         @Override
         public long room(long held, long pending, boolean drains) {
-            return RULE.roomWithMargin(drains ? held / 2 : held, remaining - pending, limit());
+            return roomOf(drains ? held / 2 : held, pending);
         }
+    }
+
+    private long roomOf(long held, long pending) {
+        // On a disk of only a few segments, a whole one would be too large a part of the capacity.
+        long lastSegment = Math.min(segmentBytes, limit() / 4);
+        return Math.max(
+                RULE.roomWithMargin(held, remaining - pending - lastSegment, limit()),
+                RULE.roomWhileTiny(held, remaining - pending, limit()));
     }
 
     /** Called regularly, with the current voters. */
@@ -90,6 +109,12 @@ public final class DiskCapacity {
     /** Sets the size of this node's log. */
     public void setLogBytes(long bytes) {
         logBytes = bytes;
+    }
+
+    /** Sets the bytes that this node keeps free, and the size of a segment of its log. */
+    public void setLayout(long watermark, long segmentBytes) {
+        this.watermark = watermark;
+        this.segmentBytes = segmentBytes;
     }
 
     /** Records a member's free bytes above its watermark. */
@@ -127,6 +152,7 @@ public final class DiskCapacity {
         Arrays.setAll(spaces, i -> spaceOf(voters.get(i)));
         Arrays.sort(spaces);
         remaining = spaces.length == 0 ? UNLIMITED : spaces[(spaces.length - 1) / 2];
+        shares.onMeasured();
     }
 
     /** Returns the bytes of all queues, but no more than the log has, because subscribers share messages. Thread-safe. */
@@ -151,11 +177,56 @@ public final class DiskCapacity {
 
     /** Whether the results of this queue alone have used up a share. Thread-safe. */
     public boolean refusesResults(String queue) {
-        return RULE.roomWithMargin(usages.of(queue).resultDisk(), remaining, limit()) == 0;
+        return roomOf(usages.of(queue).resultDisk(), 0) == 0;
+    }
+
+    /**
+     * Whether the error texts and the progress of this queue alone have used up a share. They may be a hundred times as large
+     * as the messages that were admitted.
+     */
+    private boolean refusesNotes(String queue, long more) {
+        long held = usages.of(queue).noteDisk();
+        return held
+                        > watermark
+                                / NOTE_RESERVE_DIVISOR
+                                / Math.max(1, usages.all().size())
+                && roomOf(held, shares.pending()) < more;
+    }
+
+    /** Returns the command to submit in place of this one: a nack goes without an error text that has no room. */
+    public Command restrict(Command submitted) {
+        if (submitted.unwrap() instanceof DeliveryCommand.Nack nack
+                && nack.bodies() > 0
+                && refusesNotes(nack.queue(), nack.body(0).size())) {
+            return ClientCommand.replacing(
+                    submitted,
+                    new DeliveryCommand.Nack(
+                            nack.queue(),
+                            nack.queueUid(),
+                            nack.deliveries(),
+                            nack.nackType(),
+                            nack.delayMillis(),
+                            null));
+        }
+        return submitted;
+    }
+
+    /** Whether no queue or tenant would be refused a send of this size. */
+    public boolean admitsSend(int bytes) {
+        return shares.isPlentiful(bytes);
     }
 
     /** Returns the exception that rejects this command, or null if there is capacity. */
     public @Nullable StorageFullException rejection(Command command, Growth growth) {
+        if (command.unwrap() instanceof StoreProgress progress
+                && refusesNotes(progress.queue(), progress.value().size())) {
+            return new StorageFullException(
+                    ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, progress.queue()),
+                    "not stored: the progress and the error texts of queue " + progress.queue()
+                            + " have used up a share of the disk: they take "
+                            + ByteText.of(usages.of(progress.queue()).noteDisk())
+                            + ". Finish or purge its jobs, delete its dead letters, or free some space");
+        }
         Shares.Holding excess =
                 shares.excess(command.queue(), growth.disk, command.unwrap() instanceof SendingCommand.AckAndSend);
         if (excess == null) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An estimate of what a command will add to the state, made before it is proposed. The state itself is measured. */
 public final class Growth {
-    /** Of a command that needs no heap and is not forwarded. */
+    /** Of a command that is admitted unchanged, however full the node is. */
     public static final Growth NONE = new Growth();
 
     static final long MESSAGE_BYTES = 32;
@@ -49,6 +49,7 @@ public final class Growth {
 
     private boolean mayBeRetry;
     private long copies;
+    private boolean isPlainSend;
 
     private Growth() {}
 
@@ -80,13 +81,17 @@ public final class Growth {
             subscribe.forEachOtherQueue(name -> growth.findOrCreate(name, queues));
         } else if (command.needsDiskSpace()) {
             growth.addBodies(command, queues);
+        } else {
+            return command.bodies() > 0 ? growth : NONE;
         }
+
         // Any tenant may be new to any queue, but no more of them than there are messages.
         growth.heap.bytes += NEW_TENANT_BYTES
                 * Math.min(
                         (long) growth.namedTenants() * growth.heap.queues.size(),
                         growth.heap.bytes / (MESSAGE_BYTES + TENANT_BYTES));
         growth.disk.bytes = growth.disk.queues.isEmpty() ? 0 : CommandCodec.encodedSize(submitted);
+        growth.isPlainSend = growth.disk.bytes > 0 && growth.heap.bytes == 0 && growth.newQueues.isEmpty();
         return growth;
     }
 
@@ -228,6 +233,11 @@ public final class Growth {
     /** Whether the command has a key, a retry id or an ack, by which the state could know it. */
     public boolean mayBeRetry() {
         return mayBeRetry;
+    }
+
+    /** Whether the command only adds untracked messages without keys to queues that exist. */
+    public boolean isPlainSend() {
+        return isPlainSend;
     }
 
     boolean createsAny() {

@@ -2,15 +2,19 @@ package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -64,8 +68,20 @@ public final class HeapCapacity implements AutoCloseable {
 
     private static final int MAX_RESERVED_LEASES = 1_000;
 
+    /** The smallest heap that the manual recommends. A voter with less may be a limited node in a large JVM. */
+    private static final long RECOMMENDED_HEAP = 128 << 20;
+
+    /** At least what one record of an ack or a send is charged, so that no more of them are forgotten than necessary. */
+    private static final int RECORD_BYTES = 128;
+
+    /** Records free their heap by the page, so forgetting fewer would often free nothing. */
+    private static final int MIN_FORGOTTEN_RECORDS = 128;
+
     /** Records that all queues share can grow without admission. They may take only seven eighths of the reserve. */
     private static final int GUARANTEED_RESERVE_DIVISOR = 8;
+
+    /** However much is promised to idle queues, the large ones leave this part of the heap to the smaller ones. */
+    private static final int MIN_RESERVE_DIVISOR = 32;
 
     /** The limit for outcomes changes in this many steps, because each change is a log entry. */
     private static final int OUTCOME_STEPS = 8;
@@ -109,6 +125,9 @@ public final class HeapCapacity implements AutoCloseable {
 
     private long nextCollection;
 
+    /** See {@link #admitsPlainSend}. */
+    private long largestPlainSend;
+
     public HeapCapacity(HeapBudget budget, QueueUsages usages, LongSupplier nanoTime) {
         this.usages = usages;
         this.shares = new Shares(new Heap(), TENANTS, usages, nanoTime);
@@ -133,6 +152,41 @@ public final class HeapCapacity implements AutoCloseable {
         usage = now.heapUsage();
         state.add(charged(usage.ofQueues() + usage.shared()) + usage.fixed() + logIndexBytes - state.used());
         outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
+        shares.onMeasured();
+        largestPlainSend = isIndexPlentiful() ? largestBatch() : 0;
+    }
+
+    /** Whether no queue would be refused a {@linkplain Growth#isPlainSend plain send} of this size. */
+    public boolean admitsPlainSend(int bytes) {
+        return bytes <= largestPlainSend;
+    }
+
+    private boolean isIndexPlentiful() {
+        return LOG_INDEX.allows(logIndexBytes, 1, limits.logIndex() - logIndexBytes);
+    }
+
+    /** This node's own limit has been applied while the batch was collected. */
+    private long largestBatch() {
+        return smallestVoter == null
+                ? Long.MAX_VALUE
+                : new MemoryLimits(Math.max(RECOMMENDED_HEAP, limits.heap())).largestBatch();
+    }
+
+    /**
+     * Returns the command that relieves an overdrawn heap of the records that make retries safe, or null. Nothing else bounds
+     * them by the heap, because the acks and plain sends that add them are never refused.
+     */
+    public @Nullable ForgetRecords recordsToForget() {
+        QueueState now = usages.state();
+        long acks = now.ackRecordBytes();
+        long sends = now.sendRecordBytes();
+        long excess = Math.min(
+                state.used() - limits.stateWithReserve(), charged(Math.max(acks, sends) - limits.retryRecords()));
+        if (excess <= 0 || !Feature.FORGETTING_RECORDS.isIn(now.level())) {
+            return null;
+        }
+        int count = (int) Math.min(ForgetRecords.MAX_RECORDS, MIN_FORGOTTEN_RECORDS + excess / RECORD_BYTES);
+        return new ForgetRecords("any", acks >= sends ? count : 0, acks >= sends ? 0 : count);
     }
 
     /** Like {@link #measure}, and also asks the JVM, which is too slow to do for each entry. */
@@ -167,7 +221,13 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Returns the bytes from which the largest queues are refused. Thread-safe. */
     public long limit() {
-        return limits.stateForSends();
+        return limitBelow(unpromisedCeiling(), false);
+    }
+
+    /** Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain. */
+    private long limitBelow(long ceiling, boolean drains) {
+        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
+        return Math.max(0, Math.min(limit, ceiling - limits.heap() / MIN_RESERVE_DIVISOR));
     }
 
     /** Returns the part of {@link #used} that is only set aside for snapshots. */
@@ -206,14 +266,30 @@ public final class HeapCapacity implements AutoCloseable {
         }
     }
 
+    /** Only tiny queues may use what is {@linkplain QueueUsages#promisedHeap promised}. */
     private long roomOfQueues(long held, long pending, boolean drains) {
-        // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
-        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        long used = state.used() + pending;
-        long remaining = limits.stateWithReserve() - used;
-        long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
+        long ceiling = limits.stateWithReserve();
+
         return Math.max(
-                limit - used, QUEUES.roomWithMargin(held, Math.max(remaining, guaranteed), limits.stateWithReserve()));
+                roomBelow(unpromisedCeiling(), held, pending, drains),
+                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending, ceiling));
+    }
+
+    /** In a heap that is small for its number of queues, half of what they leave remains for their content. */
+    private long unpromisedCeiling() {
+        long forContent = Math.max(0, limits.stateWithReserve() - usage.fixed());
+        return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
+    }
+
+    private long roomBelow(long ceiling, long held, long pending, boolean drains) {
+        long limit = limitBelow(ceiling, drains);
+        long used = state.used() + pending;
+        long remaining = ceiling - used;
+        long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
+        long inReserve = Math.max(
+                QUEUES.roomWithMargin(held, remaining, limits.stateWithReserve()),
+                QUEUES.roomWithMargin(held, guaranteed, limits.stateWithReserve() / GUARANTEED_RESERVE_DIVISOR));
+        return Math.max(limit - used, inReserve);
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
@@ -250,11 +326,13 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Returns how many untracked messages of a queue may be leased, within its share or from the reserve. */
     private long leasable(String queue, long ownPending, long pending) {
-        long reserved = limits.leaseReserve() / RESERVED_LEASE_BYTES / Math.max(1, usage.queues());
-        long unused = Math.max(1, Math.min(MAX_RESERVED_LEASES, reserved))
-                - usages.of(queue).trackedMessages()
-                - ownPending / MESSAGE_BYTES;
+        long unused = reservedLeases() - usages.of(queue).trackedMessages() - ownPending / MESSAGE_BYTES;
         return Math.max(unused, leasableInShare(queue, ownPending, pending));
+    }
+
+    private long reservedLeases() {
+        long reserved = limits.leaseReserve() / RESERVED_LEASE_BYTES / Math.max(1, usage.queues());
+        return Math.max(1, Math.min(MAX_RESERVED_LEASES, reserved));
     }
 
     /** The queue's keys do not count, because its consumers can do nothing about them. */
@@ -264,7 +342,8 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Returns the command to submit in place of this one: a lease must track no more new messages than fit. */
     public Command restrict(Command submitted, Function<String, @Nullable ReplicatedQueueStats> queues) {
-        if (!(submitted.unwrap() instanceof DeliveryCommand.Lease lease)) {
+        if (!(submitted.unwrap() instanceof DeliveryCommand.Lease lease)
+                || shares.isPlentiful(MESSAGE_BYTES * lease.max())) {
             return submitted;
         }
         ReplicatedQueueStats queue = queues.apply(lease.queue());
@@ -274,9 +353,7 @@ public final class HeapCapacity implements AutoCloseable {
         if (lease.consumer() != null && leasableInShare(lease.queue(), 0, 0) == 0) {
             restricted = restricted.withoutConsumer(); // a name takes as much as ten messages
         }
-        return submitted instanceof ClientCommand client
-                ? new ClientCommand(client.session(), client.request(), client.position(), restricted)
-                : restricted;
+        return ClientCommand.replacing(submitted, restricted);
     }
 
     private DeliveryCommand.Lease limit(DeliveryCommand.Lease lease, ReplicatedQueueStats queue, int leasable) {
@@ -301,10 +378,15 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Returns the exception that rejects this command, or null if there is capacity. */
-    public @Nullable OverloadedException rejection(Command submitted, Growth growth) {
+    public @Nullable RaftQueueException rejection(Command submitted, Growth growth) {
         Command command = submitted.unwrap();
         if (command instanceof DeliveryCommand.Lease) {
-            return growth.bytes() == 0 ? null : leaseRejection(command.queue(), growth.heap);
+            return shares.isPlentiful(growth.bytes()) ? null : leaseRejection(command.queue(), growth.heap);
+        } else if (command instanceof StoreProgress progress) {
+            return progressRejection(progress);
+        } else if (growth.disk.bytes > largestBatch()) {
+            return new MessageTooLargeException("not applied: " + heapName() + ", accepts at most " + largestBatch()
+                    + " bytes at once: split the batch, or give that node more heap");
         }
         boolean drains = command instanceof SendingCommand.AckAndSend;
         growth.addTables(this::needsTables);
@@ -321,6 +403,21 @@ public final class HeapCapacity implements AutoCloseable {
         }
         OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
         return ofCreation != null ? ofCreation : indexRejection(growth.disk);
+    }
+
+    /** The first progress of a message widens its row. A queue that is full for sends may have it for only a few jobs. */
+    private @Nullable OverloadedException progressRejection(StoreProgress progress) {
+        String queue = progress.queue();
+        QueueUsage held = usages.of(queue);
+        if (held.progressValues() < reservedLeases()
+                || roomOfQueues(charged(held.messageHeap()), shares.pending(), false) > 0
+                || !usages.state().lacksProgress(queue, progress.delivery().id())) {
+            return null;
+        }
+        return new OverloadedException(
+                ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
+                "not stored: " + cause(new Shares.Holding(new Shares.User(queue, null), 0, held.chargedHeap()))
+                        + ". Jobs that have progress can still replace it. " + REMEDY);
     }
 
     private boolean needsTables(String queue) {
@@ -360,7 +457,7 @@ public final class HeapCapacity implements AutoCloseable {
                 .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
                 .toList();
         if ((long) HeapUsage.QUEUE_BYTES * missing.size()
-                <= roomOfQueues(usage.fixed() + pending, shares.pending() + pending, true)) {
+                <= roomBelow(limits.stateWithReserve(), usage.fixed() + pending, shares.pending() + pending, true)) {
             return null;
         }
         return new OverloadedException(
@@ -374,10 +471,10 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** The log does not index by queue alone, so each queue is charged by its part of the disk. */
     private @Nullable OverloadedException indexRejection(Demand disk) {
-        long remaining = limits.logIndex() - logIndexBytes;
-        if (LOG_INDEX.allows(logIndexBytes, 1, remaining)) {
+        if (isIndexPlentiful()) {
             return null;
         }
+        long remaining = limits.logIndex() - logIndexBytes;
         for (String queue : disk.queues) {
             long held = (long) ((double) logIndexBytes * usages.of(queue).disk() / Math.max(1, usages.diskBytes()));
             if (held > 0 && !LOG_INDEX.allows(held, 1, remaining)) {
@@ -395,6 +492,9 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Counts what an admitted command will add, until {@link #release}. */
     public void reserve(Growth growth) {
+        if (growth.isPlainSend()) {
+            return;
+        }
         shares.reserve(growth.heap);
         if (growth.createsAny()) {
             newQueues.addAll(growth.newQueues);
@@ -404,6 +504,9 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Called when the command was applied, or never will be. */
     public void release(Growth growth) {
+        if (growth.isPlainSend()) {
+            return;
+        }
         shares.release(growth.heap);
         if (growth.createsAny()) {
             growth.newQueues.forEach(newQueues::remove);

@@ -18,6 +18,12 @@ import org.jspecify.annotations.Nullable;
  * thread measures, and any thread may call {@link #of}.
  */
 public final class QueueUsages {
+    /** The heap that the first plain message of a queue takes, in its backlog and in the log's index. */
+    private static final long FIRST_MESSAGE_BYTES = 1_300;
+
+    /** The heap of the tables that the first lease of a queue creates. */
+    private static final long FIRST_LEASE_BYTES = 1_200;
+
     private final Map<String, QueueUsage> byQueue = new ConcurrentHashMap<>();
     private final Supplier<QueueState> state;
 
@@ -25,6 +31,7 @@ public final class QueueUsages {
     private WeakReference<QueueState> measured = new WeakReference<>(null);
 
     private volatile long diskBytes;
+    private volatile long promisedHeap;
 
     private int describedCount;
     private String commonestNames = "";
@@ -48,6 +55,19 @@ public final class QueueUsages {
         QueueUsage now = state().usage(queue);
         QueueUsage before = now == null ? byQueue.remove(queue) : byQueue.put(queue, now);
         diskBytes += (now == null ? 0 : now.disk()) - (before == null ? 0 : before.disk());
+        promisedHeap += promisedTo(now) - promisedTo(before);
+    }
+
+    private static long promisedTo(@Nullable QueueUsage queue) {
+        if (queue == null || queue.trackedMessages() > 0) {
+            return 0;
+        }
+        return FIRST_LEASE_BYTES + (queue.disk() == 0 ? FIRST_MESSAGE_BYTES : 0);
+    }
+
+    /** Returns the heap that the queues can still take with their first plain message and lease, which are never refused. */
+    long promisedHeap() {
+        return promisedHeap;
     }
 
     public QueueUsage of(String queue) {

@@ -91,6 +91,9 @@ final class Shares {
     private final Map<User, Long> pendingByUser = new HashMap<>();
     private long pending;
 
+    /** The room that a tenant would have had at the last measurement, if it had held everything. */
+    private long smallestRoom;
+
     private List<Holding> ranking = List.of();
     private long rankedAt;
 
@@ -108,7 +111,7 @@ final class Shares {
      */
     @Nullable
     Holding excess(String addressed, Demand demand, boolean drains) {
-        if (demand.bytes == 0 || isPlentiful(demand.bytes)) {
+        if (isPlentiful(demand.bytes)) {
             return null;
         }
         String largest = Collections.max(demand.queues, Comparator.comparingLong(this::heldBy));
@@ -136,9 +139,14 @@ final class Shares {
     }
 
     /** Whether the bytes would fit even if one tenant held everything. Then a command needs no lookup. */
-    private boolean isPlentiful(long bytes) {
-        long all = resource.heldByAll() + pending;
-        return bytes <= tenantRoom(all, all, resource.room(all, pending, false));
+    boolean isPlentiful(long bytes) {
+        return bytes == 0 || bytes <= smallestRoom - pending;
+    }
+
+    /** Must be called whenever the resource or its limit has changed. */
+    void onMeasured() {
+        long all = resource.heldByAll();
+        smallestRoom = tenantRoom(all, all, resource.room(all, 0, false));
     }
 
     private long tenantRoom(long ofTenant, long ofQueues, long room) {
@@ -186,6 +194,9 @@ final class Shares {
 
     private void count(Demand demand, long bytes) {
         pending += bytes;
+        if (demand.users.isEmpty()) {
+            return;
+        }
         for (User user : demand.users) {
             pendingByUser.merge(user, bytes, (before, more) -> before + more == 0 ? null : before + more);
         }

@@ -18,6 +18,7 @@ import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
@@ -394,6 +395,67 @@ class HeapCapacityTest {
     }
 
     @Test
+    void progressOfWaitingJobsDoesNotTakeAFullQueueBeyondTheReserve() {
+        fillWithDelayed("q");
+        time = 1_000;
+        while (state.findDueQueue(time) != null) {
+            apply(new DeliveryCommand.PassTime("q"));
+        }
+
+        for (int i = 0; state.stats("q").depth() > 0; i++) {
+            time += 5;
+            var leased =
+                    (Result.Leased) apply(new DeliveryCommand.Lease("q", 4, 0, 0, 7, "worker" + i % 3, false, time));
+            var note = new MessageBody(new byte[100 + i % 50], "text/plain", Map.of(), 0, null);
+            for (var job : deliveries(leased)) {
+                var progress = new StoreProgress("q", leased.queueUid(), job, note);
+                if (!isRejected(progress)) {
+                    apply(progress);
+                    assertThat(rejection(progress)).as("replacing it").isNull();
+                }
+            }
+            apply(new DeliveryCommand.Nack("q", leased.queueUid(), deliveries(leased), NackType.RETRY, 600_000, note));
+        }
+
+        assertThat(state.usage("q").progressValues()).isGreaterThan(100);
+        assertThat(capacity.used()).isLessThan(600_000 / 16 * 11);
+    }
+
+    @Test
+    void recordsForRetriesLeaveRoomForASmallQueueBesideAFullOne() {
+        Command send = new SendingCommand.SendEach("healthy", List.of(delayed()));
+        apply(send);
+        failUntilRejected("q", NackType.REJECT);
+        for (int i = 0; i < 1_000; i++) {
+            apply(new SendingCommand.SendEach(
+                    "q",
+                    List.of(new SendingCommand.OutgoingMessage(PLAIN, -1, -1)),
+                    new SendingCommand.SendMode(true, true, "invocation " + i)));
+        }
+
+        assertThat(rejection(send)).isNull();
+        assertThat(capacity.used()).isGreaterThan(600_000 / 16 * 11);
+    }
+
+    @Test
+    void firstMessagesAndLeasesOfManyQueuesLeaveRoomForATinyOne() {
+        capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
+        IntStream.range(0, 9_000).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
+        Command send = new SendingCommand.SendEach("q0", Collections.nCopies(1_000, delayed()));
+        // The index stands for the state of many medium queues, which would take long to build.
+        for (long bytes = 0; !isRejected(send); bytes += 100_000) {
+            capacity.setLogIndexBytes(bytes);
+        }
+
+        for (int queue = 1; queue < 9_000; queue++) {
+            apply(new Command.SendAll("q" + queue, List.of(PLAIN, PLAIN)));
+            apply(new DeliveryCommand.Lease("q" + queue, 1, 0, 0, 7));
+        }
+
+        assertThat(rejection(keyed("q0", 0))).isNull();
+    }
+
+    @Test
     void eachFurtherOutageLeavesRoomToo() {
         List.of("r", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
         failUntilRejected("q", NackType.REJECT);
@@ -764,10 +826,12 @@ class HeapCapacityTest {
         capacity.setLogIndexBytes(140_000);
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
 
+        assertThat(capacity.admitsPlainSend(1)).isTrue();
         capacity.setLogIndexBytes(145_000);
 
         assertThat(rejection(new Command.Send("q", PLAIN))).hasMessageContaining("queue q has used up");
         assertThat(capacity.used()).isGreaterThan(145_000);
+        assertThat(capacity.admitsPlainSend(1)).isFalse();
         assertUnharmed("healthy");
     }
 

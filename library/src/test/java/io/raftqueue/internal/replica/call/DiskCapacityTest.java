@@ -1,0 +1,80 @@
+package io.raftqueue.internal.replica.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.queue.Changes;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.text.ReservedHeaders;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("deterministic")
+class DiskCapacityTest {
+    private static final UUID MEMBER = new UUID(1, 1);
+    private static final byte[] PAYLOAD = new byte[100_000];
+
+    private final QueueState state = new QueueState();
+    private final QueueUsages usages = new QueueUsages(() -> state);
+    private final DiskCapacity capacity = new DiskCapacity(usages, () -> 0);
+    private long serial;
+
+    @ParameterizedTest
+    @CsvSource({", other", "large, q"})
+    void loneUserGetsNineTenthsOfTheSpaceAndLeavesRoomForTheNext(String tenant, String nextQueue) {
+        capacity.refresh(List.of(MEMBER));
+        capacity.setLayout(0, 17L * PAYLOAD.length); // as on a disk of a gigabyte
+        capacity.onSpace(MEMBER, 1_000L * PAYLOAD.length);
+
+        assertThat(fill("q", tenant)).isBetween(900, 970);
+        assertThat(fill(nextQueue, "small")).isGreaterThan(15);
+    }
+
+    /** The log allocates a whole segment at once, which would reach the watermark if less were left. */
+    @Test
+    void largeMessagesForManyEmptyQueuesLeaveASegmentToTinyQueues() {
+        long segment = 170L * PAYLOAD.length;
+        capacity.refresh(List.of(MEMBER));
+        capacity.setLayout(0, segment);
+        capacity.onSpace(MEMBER, 1_000L * PAYLOAD.length);
+
+        assertThat(IntStream.range(0, 1_000)
+                        .filter(queue -> trySend("q" + queue, null, PAYLOAD))
+                        .count())
+                .isGreaterThan(800);
+
+        assertThat(capacity.spaceOf(MEMBER)).isGreaterThanOrEqualTo(segment);
+        assertThat(trySend("healthy", null, new byte[1_000])).isTrue();
+    }
+
+    /** Returns the number of messages that were admitted. */
+    private int fill(String queue, String tenant) {
+        int sent = 0;
+        while (sent < 1_000 && trySend(queue, tenant, PAYLOAD)) {
+            sent++;
+        }
+        return sent;
+    }
+
+    private boolean trySend(String queue, String tenant, byte[] payload) {
+        Map<String, String> headers = tenant == null ? Map.of() : Map.of(ReservedHeaders.TENANT, tenant);
+        Command send = new Command.Send(queue, new MessageBody(payload, "", headers, 0, null));
+        if (capacity.rejection(send, Growth.of(send, state::stats)) != null) {
+            return false;
+        }
+        serial++;
+        state.apply(serial, 0, new CommandBatch(MEMBER, 1, serial, List.of(send)), Changes.NONE);
+        usages.measure();
+        capacity.onApplied(CommandCodec.encodedSize(send));
+        return true;
+    }
+}
