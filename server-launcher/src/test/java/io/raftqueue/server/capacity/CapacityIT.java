@@ -136,7 +136,7 @@ class CapacityIT {
         assertThat(megabytesPerMillion.find()).isTrue();
         long documented = (Long.parseLong(megabytesPerMillion.group(1)) << 20) / 1_000_000; // -Xmx counts in MiB
 
-        assertThat(assertKeepsInvariants("MAX_COPIES=80000 " + options).heapPerMessage())
+        assertThat(assertKeepsInvariants("MAX_COPIES=200000 " + options).heapPerMessage())
                 .isBetween(documented / 2, documented);
     }
 
