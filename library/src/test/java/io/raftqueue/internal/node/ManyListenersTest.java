@@ -18,6 +18,7 @@ import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -49,6 +50,7 @@ class ManyListenersTest {
     private final Set<Integer> connections = ConcurrentHashMap.newKeySet();
     private final BlockingQueue<Integer> deliveryCounts = new LinkedBlockingQueue<>();
     private final AtomicInteger responsesToLose = new AtomicInteger();
+    private volatile boolean full;
     private StubServer proxy;
 
     @AfterEach
@@ -80,6 +82,10 @@ class ManyListenersTest {
                     ClientRequest.decode(StubServer.bodyOf(bytes)).request();
             connections.add(connection);
             requests.add(request);
+            if (full && request.waitMillis() > 0) {
+                String problem = "{\"type\":\"urn:raftqueue:overloaded\",\"code\":\"too-many-waits\"}";
+                return StubServer.lastResponse(429, problem.getBytes(StandardCharsets.UTF_8), 0);
+            }
             byte[] response = StubServer.forward(address, bytes);
             return request.waitMillis() > 0 && responsesToLose.getAndDecrement() > 0
                     ? StubServer.proxyResponse(502)
@@ -175,6 +181,35 @@ class ManyListenersTest {
         responsesToLose.set(12);
 
         assertFirstDeliveries(node, 0);
+    }
+
+    @Test
+    void listenersOfANodeThatRefusesAllWaitsGetMessagesAndWriteNothingElse() throws Exception {
+        RaftNode node = newCluster();
+        full = true;
+        listen(connect(node));
+        await().until(() -> attempts() > 2);
+        requests.clear();
+        await().until(() -> attempts() > 1);
+
+        assertThat(requests).noneMatch(ClientRequest.RevokePolls.class::isInstance);
+        assertFirstDeliveries(node, QUEUES - 1);
+
+        full = false;
+        await().atMost(Duration.ofMinutes(1)).until(() -> {
+            requests.clear();
+            assertFirstDeliveries(node, 0);
+            return ownLeases() == 0;
+        });
+    }
+
+    /** Returns how often the client has stated its demands afresh. */
+    private long attempts() {
+        return requests.stream()
+                .filter(ClientRequest.AwaitDemand.class::isInstance)
+                .map(poll -> ((ClientRequest.AwaitDemand) poll).client())
+                .distinct()
+                .count();
     }
 
     @Test

@@ -111,6 +111,19 @@ final class DemandPolls {
     @GuardedBy("this")
     private long frugalUntil;
 
+    /**
+     * Whether a node has refused a poll, and none has held one since. Callers then wait only for signals: behind a proxy, each
+     * refused poll that could have leased is revoked through the log, which would add to the load of a full node.
+     */
+    private volatile boolean refused;
+
+    /**
+     * Whether the callers of an abandoned generation are stating their demands again. No poll leaves meanwhile, because a node that
+     * refuses the first one would be left with the demands of the others.
+     */
+    @GuardedBy("this")
+    private boolean restating;
+
     /** @param onResponse receives each response with leases before the callers do */
     DemandPolls(
             Servers servers,
@@ -133,7 +146,7 @@ final class DemandPolls {
     CompletableFuture<Result> lease(
             Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
         long millis = TimeUnit.NANOSECONDS.toMillis(maxWaitNanos) - MARGIN_MILLIS;
-        return millis < MARGIN_MILLIS
+        return millis < MARGIN_MILLIS || refused
                 ? null
                 : add(
                         Demand.toLease(
@@ -211,7 +224,7 @@ final class DemandPolls {
     /** Starts the thread that the state calls for. */
     private synchronized void advance() {
         Generation generation = current;
-        if (generation == null || generation.revoking || lifecycle.isStopped()) {
+        if (generation == null || generation.revoking || restating || lifecycle.isStopped()) {
             return;
         }
         Demands demands = generation.demands;
@@ -272,7 +285,7 @@ final class DemandPolls {
     /** Returns null if the poll has failed. */
     private @Nullable ServerReply send(Generation generation, Exchange exchange, Demands.Poll poll) {
         RuntimeException rejection = null;
-        boolean refused = false;
+        boolean isRefusal = false;
         try {
             if (poll.misses() > 0) {
                 exchange.backOff(poll.delayNanos());
@@ -286,7 +299,7 @@ final class DemandPolls {
             rejection =
                     failure == null ? new IllegalStateException("a server omitted its report") : failure.exception();
         } catch (AttemptFailure e) {
-            refused = e.code != ErrorCode.NO_LEADER;
+            isRefusal = e.code != ErrorCode.NO_LEADER;
         } catch (ClusterBinding.ClusterChangedException e) {
             LOG.debug("the waits for messages move to the new cluster", e);
         } catch (RaftQueueException e) {
@@ -298,7 +311,10 @@ final class DemandPolls {
         synchronized (this) {
             generation.failed |= !exchange.isAborted();
             generation.rejection = rejection == null ? generation.rejection : rejection;
-            frugalUntil = refused ? servers.clock.nanoTime() + FRUGAL_NANOS : frugalUntil;
+            if (isRefusal) {
+                refused = true;
+                frugalUntil = servers.clock.nanoTime() + FRUGAL_NANOS;
+            }
             // Behind a proxy, another copy of a rejected poll may have leased.
             generation.demands.onFailure(
                     poll.request(), exchange.maybeApplied || (rejection != null && servers.isProxied()));
@@ -314,8 +330,10 @@ final class DemandPolls {
         if (!generation.demands.onResponse(request, response, servers.clock.nanoTime())) {
             return outside;
         }
-        if (!generation.demands.isAbandoned()) {
+        // A full node still answers the polls that do not wait.
+        if (!generation.demands.isAbandoned() && (!refused || request.waitMillis() > 0)) {
             consecutiveFailures = 0;
+            refused = false;
         }
         // Only a lease proves that the node's stats are current.
         outside.add(report.leased().isEmpty() ? () -> stats.acceptArrivals(reply) : () -> onResponse.accept(reply));
@@ -405,12 +423,16 @@ final class DemandPolls {
             ended = List.copyOf(waits.values());
             waits.clear();
             current = null;
+            restating = true;
         }
-        for (Wait wait : ended) {
-            if (rejection == null) {
-                wait.complete(NOTHING);
-            } else {
-                wait.fail(rejection);
+        try {
+            for (Wait wait : ended) {
+                runAlone(rejection == null ? () -> wait.complete(NOTHING) : () -> wait.fail(rejection));
+            }
+        } finally {
+            synchronized (this) {
+                restating = false;
+                advance();
             }
         }
     }

@@ -19,6 +19,7 @@ import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.internal.remote.DemandReport;
 import io.raftqueue.internal.remote.DemandReport.State;
 import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.simulation.FaultProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -187,9 +188,24 @@ class DemandPollsTest extends ScriptedClientFixture {
                 .status(429, "{\"type\":\"urn:raftqueue:overloaded\",\"code\":\"too-many-waits\"}");
         assertThat(refused.get()).isEqualTo(NOTHING);
 
-        awaitLease();
+        assertThat(awaitLease()).isNull();
+        client.watchQueue("q", true);
         assertThat(second.next(AwaitDemand.class).request.waitMillis()).isPositive();
-        awaitLease();
+        client.watchQueue("other", true);
         assertThat(second.next(AwaitDemand.class).request.waitMillis()).isZero();
+    }
+
+    @Test
+    void callersStateTheirDemandsAgainInOnePoll() throws Exception {
+        var unused = awaitLease().thenRun(() -> {
+            awaitLease();
+            FaultProxy.parkUntil(System.nanoTime() + ofMillis(100).toNanos()); // a poll could leave meanwhile
+            awaitLease();
+        });
+
+        first.next(AwaitDemand.class).lose();
+        second.next(RevokePolls.class).respond();
+
+        assertThat(second.next(AwaitDemand.class).request.added()).hasSize(2);
     }
 }
