@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
@@ -412,7 +413,7 @@ final class DemandTable implements WaitingClients.Recipient {
         if (lease != null
                 && stats != null
                 && mayLease(stats)
-                && poll.tryLease(turn, maxBytes(lease, stats.bytes() + turn.incomingBytes))) {
+                && poll.tryLease(turn, maxBytes(lease, stats, turn.incomingBytes))) {
             remove(held);
         } else {
             end(held, poll);
@@ -431,7 +432,10 @@ final class DemandTable implements WaitingClients.Recipient {
     }
 
     /** A lease gets its first message whatever its limit in bytes. */
-    private long maxBytes(Lease lease, long queueBytes) {
+    private long maxBytes(Lease lease, ReplicatedQueueStats stats, long incomingBytes) {
+        // The bytes of a queue exclude progress, which only tracked messages can have.
+        long withProgress = stats.deliveries().headTracked() ? Math.min(lease.max(), stats.depth()) : 0;
+        long queueBytes = stats.bytes() + incomingBytes + withProgress * StoreProgress.MAX_BYTES;
         return Math.min(queueBytes, Math.max(lease.maxBytes(), node.options.maxMessageBytes()))
                 + node.backend.headerSizes().estimate(lease.queue(), lease.max());
     }

@@ -66,6 +66,7 @@ final class DemandSimulation implements AutoCloseable {
     IntSupplier balancer = () -> 0;
     Supplier<Fault> faults = () -> Fault.NONE;
     int jitterMillis;
+    int messagesPerLease = 1;
     int entries;
     long pollBytes;
     int polls;
@@ -177,8 +178,8 @@ final class DemandSimulation implements AutoCloseable {
         private boolean revoking;
         private boolean closed;
 
-        private static Lease lease(String queue) {
-            return new Lease(queue, 1, 256 << 10, 0, 7);
+        private Lease lease(String queue) {
+            return new Lease(queue, messagesPerLease, 256 << 10, 0, 7, null, messagesPerLease > 1, 0);
         }
 
         private void demand(String queue) {

@@ -8,6 +8,8 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.client.DemandSimulation.Client;
 import io.raftqueue.internal.remote.client.DemandSimulation.Fault;
@@ -129,6 +131,39 @@ class DemandSimulationTest {
 
         assertHandledWithin(10, FLOOR_MILLIS + FETCH_MILLIS);
         assertThat(world.largestResponse).isBetween(900 << 10, 1 << 20);
+    }
+
+    @Test
+    void progressCountsTowardTheBudgetOfBytes() {
+        start(1, 1, 10).close();
+        world.run(100);
+        world.messagesPerLease = 50;
+        var progress = new MessageBody(new byte[StoreProgress.MAX_BYTES], "", Map.of(), 0, null);
+        for (String queue : queues) {
+            world.send(Collections.nCopies(50, queue), 1);
+            var leasing = world.log.submit(new DeliveryCommand.Lease(queue, 50, 0, 0, 7), 0);
+            world.run(COMMIT_MILLIS);
+            var leased = (Result.Leased) leasing.join();
+            for (int i = 0; i < leased.count(); i++) {
+                var job = new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry());
+                world.log.submitTogether(
+                        List.of(
+                                new StoreProgress(queue, leased.queueUid(), job, progress),
+                                new DeliveryCommand.Nack(
+                                        queue,
+                                        leased.queueUid(),
+                                        List.of(job),
+                                        DeliveryCommand.NackType.RELEASE,
+                                        -1,
+                                        null)),
+                        0);
+            }
+        }
+
+        world.listen(queues);
+        world.run(1_000);
+
+        assertThat(world.largestResponse).isBetween(800 << 10, 1 << 20);
     }
 
     @ParameterizedTest
