@@ -1,6 +1,7 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.ErrorCode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.internal.http.WarningHeader;
@@ -274,6 +275,22 @@ public final class ClusterClient {
                 throw toFailure(response);
             }
             return response.json();
+        }
+
+        /**
+         * Sends a request whose route was added in this release. An older node's 404 must not read as a missing message.
+         *
+         * @throws CommandFailure unless the response is a success
+         */
+        public NodeClient.Response executeSince(String release) throws InterruptedException {
+            NodeClient.Response response = execute();
+            if (response.status() == 405 || response.code() == ErrorCode.NO_SUCH_ROUTE) {
+                throw CommandFailure.runtime(
+                        "the node does not support this command: it requires release " + release + " or later");
+            } else if (!response.isSuccess()) {
+                throw toFailure(response);
+            }
+            return response;
         }
 
         /**

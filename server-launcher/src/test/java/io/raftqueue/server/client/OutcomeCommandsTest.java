@@ -1,13 +1,16 @@
 package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -150,5 +153,44 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
         assertThat(ids.subList(3, 5))
                 .allSatisfy(id -> assertThat(queue.outcome(id).error()).contains("output is too large"));
         assertThat(queue.deadLetters().size()).isEqualTo(3);
+    }
+
+    @Test
+    void progressIsShownAndAJobIsCancelledByItsId() throws InterruptedException {
+        keepOutcomes(false);
+        queue.send("export");
+        var job = queue.lease();
+        job.progress(new TreeMap<>(Map.of("done", 3, "total", 9)));
+        job.nack(Duration.ZERO, "no disk");
+
+        assertThat(exiting(0, "peek", name, "--json=false").out()).contains("PROGRESS", "3 of 9");
+        assertThat(exiting(0, "peek", name, "--json").out()).contains("\"progress\":{\"done\":3");
+        assertThat(exiting(4, "outcome", name, "1", "--json").out()).contains("\"progress\":{\"done\":3");
+        assertThat(exiting(4, "outcome", name, "1", "--json=false").out())
+                .contains("is still ready, with progress {\"done\":3,\"total\":9}; its last error was no disk");
+        exiting(2, "cancel", name);
+        exiting(2, "cancel", name, "reminder", "--id=1");
+        assertThat(exiting(0, "cancel", name, "--id=1", "--json").out()).contains("removed");
+        assertThat(exiting(3, "cancel", name, "--id=1").err()).contains("already ended");
+        exiting(3, "cancel", name + "-no", "--id=1");
+        exiting(7, "outcome", name, "1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisabledOnOs(OS.WINDOWS)
+    void workTerminatesTheCommandOfACancelledMessage(boolean plainRoutes) {
+        keepOutcomes(plainRoutes);
+        queue.sendAll(List.of("sleep 1000", "true"));
+        var working = CompletableFuture.supplyAsync(
+                () -> exiting(0, "work", name, "--lease=3s", "--until-empty", "--", "sh"));
+        await().until(() -> queue.outcome(1).state() == MessageOutcome.State.LEASED);
+
+        exiting(0, "cancel", name, "--id=1");
+
+        assertThat(working.join().err()).isEmpty();
+        assertThat(queue.outcome(1).state()).isEqualTo(MessageOutcome.State.CANCELLED);
+        assertThat(queue.outcome(2).state()).isEqualTo(MessageOutcome.State.DONE);
+        assertThat(node.queueStats(name).failed()).isZero();
     }
 }

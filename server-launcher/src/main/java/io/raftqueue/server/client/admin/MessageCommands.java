@@ -238,7 +238,7 @@ public final class MessageCommands {
             ClusterClient.Request request = server.connect()
                     .skipUnresponsive()
                     .post(ClusterClient.queue(queue) + "/messages/" + id + "/cancel");
-            JsonNode response = request.json();
+            JsonNode response = request.executeSince("0.6.0").json();
             CancelResult result =
                     CancelResult.valueOf(response.path("result").asText().toUpperCase(Locale.ROOT));
             if (result == CancelResult.GONE || result == CancelResult.DEAD) {

@@ -47,7 +47,8 @@ public final class MovedOption {
 
     /** Returns the queue's dead-letter queue, or throws with the reason why its dead letters cannot be read. */
     public static String requireHolder(ClusterClient client, String queue) throws InterruptedException {
-        return Scan.successful(probe(client, queue), "0.4.0")
+        return probe(client, queue)
+                .executeSince("0.4.0")
                 .json()
                 .path("deadLetterQueue")
                 .asText();

@@ -53,7 +53,7 @@ record Redrives(ClusterClient client, String queue, Output out) {
     }
 
     private static JsonNode execute(ClusterClient.Request request) throws InterruptedException {
-        return Scan.successful(request, "0.4.0").json();
+        return request.executeSince("0.4.0").json();
     }
 
     /** Shows the progress of a redrive, and returns its final status. Throws unless it completes. */

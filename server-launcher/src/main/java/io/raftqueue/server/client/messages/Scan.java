@@ -1,10 +1,8 @@
 package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.ErrorCode;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
 import java.util.List;
 import java.util.function.Consumer;
@@ -85,19 +83,6 @@ final class Scan {
 
     /** Returns the response, or throws. An older node's 404 must not pass for "nothing matches". */
     static NodeClient.Response successful(ClusterClient.Request request) throws InterruptedException {
-        return successful(request, "0.3.0");
-    }
-
-    /** @param release the first that has the route */
-    static NodeClient.Response successful(ClusterClient.Request request, String release) throws InterruptedException {
-        NodeClient.Response response = request.execute();
-        if (response.status() == 405 || response.code() == ErrorCode.NO_SUCH_ROUTE) {
-            throw CommandFailure.runtime(
-                    "the node does not support this command: it requires release " + release + " or later");
-        }
-        if (!response.isSuccess()) {
-            throw request.toFailure(response);
-        }
-        return response;
+        return request.executeSince("0.3.0");
     }
 }
