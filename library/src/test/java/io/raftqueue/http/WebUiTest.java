@@ -716,6 +716,37 @@ class WebUiTest {
     }
 
     @Test
+    void aRunningJobShowsItsProgressAndIsCancelled() throws InterruptedException {
+        RaftQueue<String> exports = queue("exports");
+        exports.changeSettings(Map.of("lease", "1h"));
+        exports.sendAll(List.of("orders", "customers"));
+        var orders = exports.lease();
+        orders.progress(Map.of("done", 250, "total", 1_000));
+        exports.lease().progress("<b>sorting</b>");
+        Page page = open("#/queues/exports");
+        page.waitForCondition(() -> exports.progress(2, String.class) != null);
+
+        link(page, "Leased 2").click();
+        Locator progress = page.locator("summary .progress");
+        assertThat(progress).hasText(new String[] {"250 of 1,000", "<b>sorting</b>"});
+        orders.progress(Map.of("done", 600, "total", 1_000));
+        assertThat(progress.locator("progress")).hasJSProperty("position", 0.6);
+
+        page.locator("summary").first().click();
+        assertThat(page.locator(".detail")).containsText("\"done\":600");
+        orders.progress(Map.of("done", 700, "total", 1_000));
+        assertThat(page.locator(".detail")).containsText("\"done\":700");
+        button(page, "Cancel job…").click();
+        button(page, "Cancel job").click();
+        assertThat(page.locator("#toast")).containsText("stays leased until its handler stops");
+        orders.release();
+        poll(page);
+        assertThat(progress.locator("progress")).hasCount(0);
+        assertThat(exports.find(1)).isNull();
+        NODES.get(0).deleteQueue("exports").join();
+    }
+
+    @Test
     void aBlockedGroupLeadsToItsBlocker() {
         RaftQueue<String> accounts = queue("accounts");
         long id = accounts.send("first", SendOptions.none().group("anna"));

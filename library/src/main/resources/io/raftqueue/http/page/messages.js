@@ -176,7 +176,8 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       ['Priority', message.priority],
       ['Name', message.name],
       ['Origin', origin(message)],
-      ['Progress', progressText(message)], ['Deliveries', message.deliveryCount],
+      ['Progress', progressText(message) && h('span', {class: 'progress-text'}, progressText(message))],
+      ['Deliveries', message.deliveryCount],
       ['Waits for message', message.blockedBy],
       ['Reason', message.reason],
       ['Died', message.diedAt && new Date(message.diedAt).toLocaleString()],
@@ -193,7 +194,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       h('pre', {tabindex: 0, 'aria-label': `Body of message ${message.id}`}, body.text.slice(0, MAX_TEXT_LENGTH)),
       isTruncated(body) && h('p', {class: 'muted'}, 'Truncated. Save the message to see all of it.'),
       h('dl', {}, properties.filter(([, value]) => value != null && value !== '')
-        .map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, String(value))))),
+        .map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value instanceof Node ? value : String(value))))),
       h('div', {class: 'buttons'},
         h('button', {type: 'button', onclick: () => save(message, body).catch(error => toast(error.message, true))}, 'Save'),
         admin && state === 'dead' && h('button', {type: 'button', onclick: () => requeue(message)}, 'Requeue'),

@@ -36,6 +36,9 @@ export function progressView(queue, message) {
       const [outcome] = messages(`[${(await request('GET', `${queuePath(queue)}/messages/${message.id}/outcome`)).trim()}]`);
       const pending = PENDING.includes(outcome.state);
       element.replaceChildren(pending ? render(outcome) : outcome.state);
+      // The details of the row may be open already, or be rendered from the message later.
+      Object.assign(message, {progress: outcome.progress, progressBase64: outcome.progressBase64});
+      element.closest('details')?.querySelector('.progress-text')?.replaceChildren(progressText(message) ?? outcome.state);
       return pending;
     } catch (error) {
       // A queue without outcomes refuses the lookup once the message has ended. The header of the page reports outages.
