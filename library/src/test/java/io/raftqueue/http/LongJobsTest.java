@@ -14,6 +14,7 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.HandlerFailure;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -23,23 +24,34 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.jmx.QueueBeans;
+import io.raftqueue.jmx.QueueMXBean;
 import io.raftqueue.testing.TestClock;
 import io.raftqueue.testing.TestDelivery;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -260,6 +272,78 @@ class LongJobsTest {
         assertProblem(request("POST -missing/messages/1/cancel", ""), 404, "no-such-queue");
         job.reject("invalid");
         assertThat(request("POST /messages/1/cancel", "").text()).contains("dead");
+    }
+
+    @Test
+    @Tag("gate")
+    void aWaitingWorkerResumesAThousandJobsWithTheLargestProgress() throws Exception {
+        RaftQueue<String> queue =
+                jobs(false, Collections.nCopies(1_000, "export").toArray(String[]::new));
+        List<Delivery<String>> first = queue.lease(1_000, HOUR).all();
+        first.forEach(job -> job.progress("%4096d".formatted(job.id()), PayloadCodec.string()));
+        BlockingQueue<String> resumed = new LinkedBlockingQueue<>();
+
+        try (Worker unused = client.queue(name, String.class)
+                .subscribe(
+                        WorkerOptions.of(1),
+                        1_000,
+                        Duration.ZERO,
+                        batch -> batch.forEach(job -> resumed.add(job.checkpoint(String.class))))) {
+            await().until(() -> ((ReplicatedNode) node).hasWaitingConsumers(name));
+            queue.settleAsync(first.stream().map(Delivery::receipt).toList(), Settlement.release())
+                    .get();
+
+            for (int id = 1; id <= 1_000; id++) {
+                assertThat(resumed.take()).isEqualTo("%4096d", id);
+            }
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void aRestartAndABackupKeepTheLastValueAndTheCancellation(@TempDir Path old, @TempDir Path restored)
+            throws Exception {
+        try (RaftQueue<String> queue = standalone(old)) {
+            queue.sendAll(List.of("cancelled", "export"));
+            queue.cancel(queue.lease().id());
+            IntStream.rangeClosed(1, 7).forEach(queue.lease()::progress);
+        }
+        var backup = new ByteArrayOutputStream();
+        try (RaftQueue<String> queue = standalone(old)) {
+            assertThat(queue.progress(2, Integer.class)).isEqualTo(7);
+            queue.node().backup(backup);
+        }
+
+        NodeDirectory.at(restored).restore(new ByteArrayInputStream(backup.toByteArray()));
+
+        try (RaftQueue<String> queue = standalone(restored)) {
+            queue.release(1);
+            queue.release(2);
+            assertThat(queue.lease(2, HOUR).all())
+                    .map(job -> job.checkpoint(Integer.class))
+                    .containsExactly(7);
+        }
+    }
+
+    private static RaftQueue<String> standalone(Path directory) {
+        return RaftQueue.builder(PayloadCodec.string())
+                .directory(directory)
+                .standalone()
+                .start();
+    }
+
+    @Test
+    void anMBeanShowsProgressAndCancels() throws Exception {
+        Delivery<String> job = jobs(false, "export").lease();
+        job.progress(new Step(3, 9));
+        job.nack("no disk");
+        QueueMXBean bean = QueueBeans.of(node, name);
+
+        assertThat(bean.outcome(1))
+                .endsWith(json("ready\nprogress: {'done':3,'total':9}\ndeliveries: 1\nlast error: no disk"));
+        assertThat(bean.cancelById(1)).endsWith("is cancelled");
+        assertThat(bean.cancelById(1)).contains("already ended");
+        assertThat(bean.outcome(1)).endsWith("cancelled");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
@@ -13,8 +14,10 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.IntToDoubleFunction;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Compares this build with a release, {@code -Dbenchmark.release=COMMIT}, in alternating order: send rates, startup time,
+ * Compares this build with a release, {@code -Dbenchmark.release=COMMIT}, in alternating order: send and worker rates, startup time,
  * idle memory and failover time. Both run with their defaults. Messages have 100 bytes, and fsync is on.
  */
 @Tag("benchmark")
@@ -87,7 +90,7 @@ class BesideReleaseIT {
     }
 
     /** Three nodes in the class loader of one jar. */
-    public static final class EmbeddedCluster implements IntToDoubleFunction, AutoCloseable {
+    public static final class EmbeddedCluster implements IntToDoubleFunction, Callable<Double>, AutoCloseable {
         private final TestCluster cluster = TestCluster.start(3);
         private final Sender sender;
 
@@ -98,6 +101,21 @@ class BesideReleaseIT {
         @Override
         public double applyAsDouble(int window) {
             return sender.applyAsDouble(window);
+        }
+
+        /** Returns the rate at which eight handlers drain a backlog. */
+        @Override
+        public Double call() throws InterruptedException {
+            int count = 40_000;
+            for (int sent = 0; sent < count; sent += 1_000) {
+                sender.queue().sendAll(Collections.nCopies(1_000, new byte[100]));
+            }
+            var handled = new CountDownLatch(count);
+            long start = System.nanoTime();
+            try (Worker unused = sender.queue().subscribe(8, delivery -> handled.countDown())) {
+                handled.await();
+            }
+            return count * 1e9 / (System.nanoTime() - start);
         }
 
         @Override
@@ -128,6 +146,23 @@ class BesideReleaseIT {
                 var ofCurrent = startEmbedded(currentLoader);
                 var ofRelease = startEmbedded(releasedLoader)) {
             compareRates("embedded", (IntToDoubleFunction) ofCurrent, (IntToDoubleFunction) ofRelease);
+        }
+    }
+
+    @Test
+    void embeddedWorkers() throws Exception {
+        try (var currentLoader = loaderOf(current);
+                var releasedLoader = loaderOf(released);
+                var ofCurrent = startEmbedded(currentLoader);
+                var ofRelease = startEmbedded(releasedLoader)) {
+            InterleavedComparison.Round round = comparison -> {
+                releaseFirst = !releaseFirst;
+                List<Double> rates = inTurn(() -> (Double) ((Callable<?>) ofCurrent).call(), () ->
+                        (Double) ((Callable<?>) ofRelease).call());
+                comparison.addSample("embedded, 8 handlers, messages/s", rates.get(0), rates.get(1));
+            };
+            InterleavedComparison.warmUp(round);
+            InterleavedComparison.compareWith(RELEASE, round);
         }
     }
 

@@ -87,6 +87,17 @@ class ListenerResultsTest {
             return any(job);
         }
 
+        @QueueListener("watched")
+        public void watched(Delivery<String> job) throws InterruptedException {
+            Export checkpoint = job.checkpoint(Export.class);
+            while (checkpoint != null) {
+                job.progress(new Export("/resumed.csv", checkpoint.validUntil()));
+                Thread.sleep(10);
+            }
+            job.progress(EXPORT);
+            job.release();
+        }
+
         @QueueListener("evolved")
         public Discounted evolved(Discounted order) {
             return order;
@@ -117,7 +128,7 @@ class ListenerResultsTest {
     static void start() {
         List<String> properties =
                 new ArrayList<>(List.of(TEMPORARY, "spring.jackson.property-naming-strategy=SNAKE_CASE"));
-        for (String queue : List.of("returned", "optional", "batch", "transactional", "evolved", "any")) {
+        for (String queue : List.of("returned", "optional", "batch", "transactional", "watched", "evolved", "any")) {
             properties.add("raftqueue.queues." + queue + ".keep-outcomes=1h");
             properties.add("raftqueue.queues." + queue + ".max-deliveries=1");
         }
@@ -201,19 +212,33 @@ class ListenerResultsTest {
     @ParameterizedTest
     @ValueSource(strings = {"broken", "large", "acknowledged"})
     void aValueThatWouldNotBeStoredIsNoFailure(String job) {
-        long before = successes();
+        long before = successes("discarding");
 
         long id = queues.send("discarding", job);
 
-        await().until(() -> successes() == before + 1);
+        await().until(() -> successes("discarding") == before + 1);
         await().until(() -> queues.queue("discarding", String.class).find(id) == null);
     }
 
-    private static long successes() {
+    @Test
+    void progressUsesTheApplicationsMapperAndACancellationIsNoError() {
+        RaftQueue<String> queue = queues.queue("watched", String.class);
+        long id = queue.send("job");
+        await().untilAsserted(() -> assertThat(queue.outcome(id).progress(PayloadCodec.string()))
+                .isEqualTo("{\"file_url\":\"/resumed.csv\",\"valid_until\":\"2026-12-24\"}"));
+        assertThat(queue.progress(id, Export.class).fileUrl()).isEqualTo("/resumed.csv");
+
+        queue.cancel(id);
+
+        assertThat(queue.outcomeAsync(id, Duration.ofMinutes(1)).join().state()).isEqualTo(State.CANCELLED);
+        assertThat(successes("watched")).isEqualTo(2);
+    }
+
+    private static long successes(String queue) {
         Timer timer = application
                 .getBean(MeterRegistry.class)
                 .find("raftqueue.listener")
-                .tags("queue", "discarding", "error", "none")
+                .tags("queue", queue, "error", "none")
                 .timer();
         return timer == null ? 0 : timer.count();
     }

@@ -12,6 +12,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.remote.ClientRequest;
@@ -19,6 +20,8 @@ import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -31,11 +34,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -210,6 +215,28 @@ class ManyListenersTest {
                 .map(poll -> ((ClientRequest.AwaitDemand) poll).client())
                 .distinct()
                 .count();
+    }
+
+    @Test
+    void listenersGetOnlyWhatTheirNewTokenAllows(@TempDir Path directory) throws Exception {
+        RaftNode node = newCluster();
+        Path file = Files.createFile(directory.resolve("access.txt"));
+        String narrow = AccessFile.addToken(file, "narrow", List.of("receive", "q4*"));
+        String withoutOld = Files.readString(file);
+        var token = new AtomicReference<>(AccessFile.addToken(file, "old", List.of("receive")));
+        HttpAdapter http = closing(
+                HttpAdapter.builder(node).address("localhost:0").access(file).start());
+        listen(closing(
+                RaftQueueClient.builder().to(http.address()).token(token::get).open()));
+        awaitListeners(node);
+
+        token.set(narrow);
+        Files.writeString(file, withoutOld);
+        await().atMost(Duration.ofMinutes(1)).until(() -> !((ReplicatedNode) node).hasWaitingConsumers("q0"));
+        queue(node, 0).send("forbidden");
+
+        assertFirstDeliveries(node, 40);
+        assertThat(queue(node, 0).poll()).isEqualTo("forbidden");
     }
 
     @Test

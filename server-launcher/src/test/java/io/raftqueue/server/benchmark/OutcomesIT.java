@@ -21,7 +21,6 @@ import io.raftqueue.simulation.ReverseProxy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,15 +132,7 @@ final class OutcomesIT {
         }
         print(
                 "%,d jobs of %s in %.0f s; the leader's heap holds %.0f MB",
-                count, queue.name(), secondsSince(start), liveHeap() / 1e6);
-    }
-
-    /** Returns the bytes that survive a full collection on the leader. */
-    private long liveHeap() throws IOException {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        Process process = new ProcessBuilder(jcmd, Long.toString(cluster.leaderPid()), "GC.class_histogram").start();
-        String histogram = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+                count, queue.name(), secondsSince(start), cluster.liveHeap() / 1e6);
     }
 
     @Test
@@ -345,7 +336,7 @@ final class OutcomesIT {
     void expiryFreesHeapAndDisk() throws Exception {
         RaftQueue<String> results = queue("results", "1d");
         finish(results, MILLION, true);
-        long heap = liveHeap();
+        long heap = cluster.liveHeap();
         long disk = cluster.diskBytes();
         long start = System.nanoTime();
         results.changeSettings(Map.of("keepOutcomes", "1s"));
@@ -353,6 +344,6 @@ final class OutcomesIT {
                 .until(() -> results.outcome(MILLION).state() == State.UNKNOWN && cluster.diskBytes() < 60 << 20);
         print(
                 "%.0f s after expiry: heap from %.0f to %.0f MB, log from %.0f to %.0f MB",
-                secondsSince(start), heap / 1e6, liveHeap() / 1e6, disk / 1e6, cluster.diskBytes() / 1e6);
+                secondsSince(start), heap / 1e6, cluster.liveHeap() / 1e6, disk / 1e6, cluster.diskBytes() / 1e6);
     }
 }

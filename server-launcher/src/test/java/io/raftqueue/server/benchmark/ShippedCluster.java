@@ -6,6 +6,7 @@ import io.raftqueue.server.Processes;
 import io.raftqueue.server.ThreeNodeCluster;
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -61,6 +62,14 @@ final class ShippedCluster implements AutoCloseable {
                 .toFile()
                 .listFiles((directory, name) -> name.startsWith("carried-"));
         return logBytes() + Stream.of(files).mapToLong(File::length).sum();
+    }
+
+    /** Returns the leader's heap after a full collection. */
+    long liveHeap() throws IOException {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        Process process = new ProcessBuilder(jcmd, Long.toString(leaderPid()), "GC.class_histogram").start();
+        String histogram = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 
     String[] addresses() {

@@ -415,6 +415,7 @@ class SameAccessEverywhereTest {
                         .http("POST ~/deliveries/$receipt/extend?lease=2h")
                         .settle(Settlement.extend(Duration.ofHours(2)))
                         .sqsAndBatch("ChangeMessageVisibility", "'ReceiptHandle':'$receipt','VisibilityTimeout':7200"),
+                served("report progress", WORKERS, "").http("POST ~/deliveries/$receipt/progress {'progress':1}"),
                 refused("lease for too long", Outcome.INVALID)
                         .http("POST ~/lease?lease=13h")
                         .java(queue ->
@@ -452,6 +453,10 @@ class SameAccessEverywhereTest {
                         .http("DELETE ~/messages/#d")
                         .javaWith((queue, subject) -> queue.delete(subject.id('d')))
                         .jmx("delete", 'd'),
+                served("cancel by id", ADMINS, "-d:ready")
+                        .http("POST ~/messages/#d/cancel")
+                        .javaWith((queue, subject) -> queue.cancel(subject.id('d')))
+                        .jmx("cancelById", 'd'),
                 served("requeue", ADMINS, "-a:dead +a:ready")
                         .http("POST ~/messages:requeue?id=#a")
                         .http("POST ~/dead-letters:requeue?ids=#a")
