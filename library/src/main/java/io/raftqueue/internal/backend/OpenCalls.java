@@ -67,7 +67,7 @@ public final class OpenCalls {
     public boolean admit(OpenCall<?> call) {
         if (call.heap > 0 && !heap.tryReserve(call.heap)) {
             call.caller.completeExceptionally(new OverloadedException(
-                    "not stored: requests in flight and messages that wait take three quarters of the "
+                    "not applied: requests in flight and messages that wait take three quarters of the "
                             + "heap of node " + node
                             + ", and this one would take "
                             + (call.heap >> 10) + " KiB; retry later, in smaller parts, or give the node more heap"));
