@@ -30,6 +30,9 @@ final class ConnectionLimiter {
     private final ConnectionMemory memory;
     private final Map<StreamConnection, ClientConnection> open = new ConcurrentHashMap<>();
 
+    /** While all connections are busy, a search frees nothing. The next one then waits until they hold more than this. */
+    private volatile long searchAboveBytes;
+
     /** An idle connection. Its cost is the product of its bytes and its idle time. */
     private record Candidate(StreamConnection connection, double cost) {}
 
@@ -110,12 +113,15 @@ final class ConnectionLimiter {
 
     /** Evicts idle connections if the heap for connections is nearly used up. */
     void makeRoom() {
-        evictIdleFor(0);
+        if (memory.usedByOthers() > searchAboveBytes) {
+            evictIdleFor(0);
+        }
     }
 
     /** Like {@link #makeRoom}, but spares the clients that are merely between two requests. */
     void evictStalled() {
         evictIdleFor(STALLED_NANOS);
+        searchAboveBytes = 0; // connections may have become idle, or the limit may have fallen
     }
 
     /** Starts before requests are refused, and frees an eighth of the limit, so that sorting is rare. */
@@ -137,6 +143,7 @@ final class ConnectionLimiter {
         for (int i = 0; i < candidates.size() && memory.usedByOthers() > 6 * eighth; i++) {
             evict(candidates.get(i).connection());
         }
+        searchAboveBytes = memory.usedByOthers() + eighth / 2;
     }
 
     private boolean evictIdlest() {
