@@ -107,8 +107,7 @@ final class CapacityRun {
         client.queue(Topology.BUSY_QUEUE, PayloadCodec.bytes()).changeSettings(Map.of("lease", "1h"));
         neighbors = new Neighbors(shape, client, ledger, violations);
         Map<Server, HeapSample> withoutQueues = heap.measure();
-        targets = Topology.create(shape, client, refusals);
-        neighbors.moveInto(targets.get(0));
+        targets = Topology.create(shape, client, refusals, neighbors::moveInto);
         producer = new Producer(shape, client, targets, ledger, refusals);
         withEmptyQueues = heap.checkGrowth("the queues", withoutQueues);
         if (shape.has(Setup.BALLAST)) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -41,12 +42,18 @@ final class Topology {
         return Math.max(1, Math.min(shape.get(Size.TYPES), shape.get(Size.SUBSCRIBERS)));
     }
 
-    /** Creates the queues, and returns the targets of which no part was refused. */
-    static List<Target> create(Shape shape, RaftQueueClient client, Refusals refusals) {
+    /**
+     * Creates the queues, and returns the targets of which no part was refused.
+     *
+     * @param onFirst gets the first target before the others exist, because their filters alone may fill the heap
+     */
+    static List<Target> create(Shape shape, RaftQueueClient client, Refusals refusals, Consumer<Target> onFirst) {
         var topology = new Topology(shape, client);
         var created = new ConcurrentSkipListMap<Integer, Target>();
 
-        Parallel.forEach(IntStream.range(0, targets(shape)).boxed().toList(), n -> {
+        created.put(0, topology.createTarget(0));
+        onFirst.accept(created.get(0));
+        Parallel.forEach(IntStream.range(1, targets(shape)).boxed().toList(), n -> {
             try {
                 created.put(n, topology.createTarget(n));
             } catch (RaftQueueException e) {

@@ -63,7 +63,8 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
         Shape shape = Shape.parse(dimensions + " MAX_COPIES=" + MESSAGES + " MESSAGE_BYTES=" + MESSAGE_BYTES);
         var ledger = new Ledger();
         var refusals = new Refusals(shape, violations);
-        var producer = new Producer(shape, client, Topology.create(shape, client, refusals), ledger, refusals);
+        var producer =
+                new Producer(shape, client, Topology.create(shape, client, refusals, first -> {}), ledger, refusals);
         Map<Counter, Long> work = count("sent message", MESSAGES, () -> producer.fillTo(1));
         RaftQueue<byte[]> busy = client.queue(Topology.BUSY_QUEUE, PayloadCodec.bytes());
         for (int i = 0; i < FLUSHED_MEGABYTES; i++) {
