@@ -22,7 +22,7 @@ class MemoryLimitsTest {
             "stateForSends",
             "stateForLeases",
             "stateWithReserve",
-            "leaseReserve",
+            "leaseReserve", "retryRecords",
             "logIndex",
             "fetchedMessages",
             "unstoredLogIndex",

@@ -7,6 +7,9 @@ import static io.raftqueue.internal.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.queue.StateWithLog.outgoing;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.CancelMessage;
+import io.raftqueue.internal.command.ForgetRecords;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
@@ -245,7 +248,12 @@ class CommandWorkTest {
                                 .map(each -> new SendingCommand.AckAndSend(
                                         "q", q.uid, each, List.of(new TargetedSend("q", BODY))))
                                 .toList()),
-                one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
+                new Case("store progress", q -> q.leased().stream().map(each -> new StoreProgress("q", q.uid, each, BODY)).toList()),
+one("forget the records of acks", q -> {
+q.expired();
+q.node.apply(new DeliveryCommand.Ack("q", q.uid, q.leased()));
+return new ForgetRecords("q", q.size, 0);}),
+one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
                 one("release", q -> q.nack(q.leased(), NackType.RELEASE)),
                 one("reject", q -> q.nack(q.leased(), NackType.REJECT)),
                 new Case("nack one by one", q -> q.nackOneByOne(q.leased(), NackType.RETRY)),
@@ -293,7 +301,8 @@ class CommandWorkTest {
         return List.of(
                 one("purge a tenant", q -> new PurgeTenant("q", "t0", Long.MAX_VALUE, q.size)),
                 repeated("delete", (q, id) -> new DeliveryCommand.Delete("q", q.size + 1 - id)),
-                repeated("configure", (q, id) -> new Command.Configure("q", Map.of(Setting.MAX_DELIVERIES, id))),
+                repeated("cancel by id", (q, id) -> new CancelMessage("q", id)),
+repeated("configure", (q, id) -> new Command.Configure("q", Map.of(Setting.MAX_DELIVERIES, id))),
                 one("purge", q -> {
                     q.leased();
                     return new Command.Purge("q");

@@ -289,6 +289,7 @@ class CapacityScenariosTest {
 
     /** Acks are never refused, so nothing but forgetting can bound their records. */
     @Test
+    @Tag("gate")
     void recordsForRetriesAreForgottenEarlyOnlyIfTheHeapCannotHoldThem() {
         sendSmall("q", 12_000, null);
         List<Command> acks = new ArrayList<>();

@@ -438,6 +438,7 @@ class HeapCapacityTest {
     }
 
     @Test
+    @Tag("gate")
     void firstMessagesAndLeasesOfManyQueuesLeaveRoomForATinyOne() {
         capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
         IntStream.range(0, 9_000).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
