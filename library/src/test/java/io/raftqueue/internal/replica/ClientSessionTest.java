@@ -504,10 +504,10 @@ class ClientSessionTest {
     }
 
     @Test
-    void sendFailsAsNotStoredWhenLeaderDiskIsFull() {
+    void sendFailsAsNotAppliedWhenLeaderDiskIsFull() {
         CompletableFuture<Result> caller = sent("a");
         session.onApplied(1, List.of(new Result.Refused(Result.Refusal.NO_SUCH_QUEUE)));
-        assertThat(failure(caller)).isInstanceOf(StorageFullException.class).hasMessageStartingWith("not stored");
+        assertThat(failure(caller)).isInstanceOf(StorageFullException.class).hasMessageStartingWith("not applied");
     }
 
     @Test

@@ -41,7 +41,7 @@ public final class DiskCapacityFallback {
         // A command with messages never has this result otherwise.
         return stores && result.reason() == Result.Refusal.NO_SUCH_QUEUE
                 ? new StorageFullException(
-                        "not stored: the leader's disk has no space for a request of this size; takes still work;"
+                        "not applied: the leader's disk has no space for a request of this size; takes still work;"
                                 + " free some space there and retry")
                 : null;
     }
