@@ -7,10 +7,8 @@ import static io.raftqueue.internal.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.queue.StateWithLog.outgoing;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.command.CancelMessage;
-import io.raftqueue.internal.command.ForgetRecords;
-import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -20,6 +18,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
@@ -33,6 +32,7 @@ import io.raftqueue.internal.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.Unsubscribe;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
@@ -248,12 +248,17 @@ class CommandWorkTest {
                                 .map(each -> new SendingCommand.AckAndSend(
                                         "q", q.uid, each, List.of(new TargetedSend("q", BODY))))
                                 .toList()),
-                new Case("store progress", q -> q.leased().stream().map(each -> new StoreProgress("q", q.uid, each, BODY)).toList()),
-one("forget the records of acks", q -> {
-q.expired();
-q.node.apply(new DeliveryCommand.Ack("q", q.uid, q.leased()));
-return new ForgetRecords("q", q.size, 0);}),
-one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
+                new Case(
+                        "store progress",
+                        q -> q.leased().stream()
+                                .map(each -> new StoreProgress("q", q.uid, each, BODY))
+                                .toList()),
+                one("forget the records of acks", q -> {
+                    q.expired();
+                    q.node.apply(new DeliveryCommand.Ack("q", q.uid, q.leased()));
+                    return new ForgetRecords("q", q.size, 0);
+                }),
+                one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
                 one("release", q -> q.nack(q.leased(), NackType.RELEASE)),
                 one("reject", q -> q.nack(q.leased(), NackType.REJECT)),
                 new Case("nack one by one", q -> q.nackOneByOne(q.leased(), NackType.RETRY)),
@@ -302,7 +307,7 @@ one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
                 one("purge a tenant", q -> new PurgeTenant("q", "t0", Long.MAX_VALUE, q.size)),
                 repeated("delete", (q, id) -> new DeliveryCommand.Delete("q", q.size + 1 - id)),
                 repeated("cancel by id", (q, id) -> new CancelMessage("q", id)),
-repeated("configure", (q, id) -> new Command.Configure("q", Map.of(Setting.MAX_DELIVERIES, id))),
+                repeated("configure", (q, id) -> new Command.Configure("q", Map.of(Setting.MAX_DELIVERIES, id))),
                 one("purge", q -> {
                     q.leased();
                     return new Command.Purge("q");

@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MoveDeadLetters;
@@ -532,6 +533,9 @@ final class ReferenceModel {
         ModelQueue queue = queues.get(command.queue());
         if (command instanceof AckWithResults with) {
             return ackWithResults(queue, with);
+        } else if (command instanceof ForgetRecords forget) {
+            recentSends.keySet().stream().limit(forget.sends()).toList().forEach(recentSends::remove);
+            return new Result.Done();
         } else if (command instanceof LimitOutcomes limit) {
             outcomeLimits.put(proposer, limit.bytes());
             return new Result.Done();

@@ -14,6 +14,7 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
@@ -830,7 +831,9 @@ class StateModelTest {
                                     ? anyId(queue)
                                     : deliveries(queue).get(0).id());
                 case 8 -> new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), 500);
-                case 9 -> rewrite(queue);
+                // The model does not know which acks have a record, or the order of the sends of one millisecond.
+                case 9 ->
+                    random.nextInt(4) > 0 ? rewrite(queue) : new ForgetRecords(queue, 0, ForgetRecords.MAX_RECORDS);
                 default ->
                     new StoreProgress(queue, uid(queue), deliveries(queue).get(0), plain());
             };

@@ -13,6 +13,7 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
@@ -393,6 +394,7 @@ final class StateScript implements Changes {
                         Long.parseLong(words[4]));
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "results" -> withResults(List.of(words[1].split(",")), command(line.split(" +", 3)[2]));
+            case "forget" -> new ForgetRecords(queue, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
             case "limit" -> new LimitOutcomes(queue, Long.parseLong(words[2]));
             case "client" ->
                 new ClientCommand(
