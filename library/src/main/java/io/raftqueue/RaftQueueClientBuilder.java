@@ -32,6 +32,10 @@ public final class RaftQueueClientBuilder {
      * Sets the HTTP addresses of the cluster's nodes, such as {@code https://queue1:3000} or {@code localhost:3000}, or
      * that of a proxy, such as {@code https://example.com/queue}. An argument may be a comma-separated list. One
      * address is enough, but to allow failover list all nodes, or use a DNS name that resolves to all of them.
+     *
+     * <p>An address without a scheme needs a port, and implies {@code http}. All addresses must have the same scheme,
+     * and none may have a user name, a query or a fragment. A proxy must strip the path prefix. Redirects are not
+     * followed, because they would send the token to another address.
      */
     public RaftQueueClientBuilder to(String... servers) {
         this.servers = SetterChecks.once("to", this.servers, ServerAddresses.parse(Arrays.asList(servers)));

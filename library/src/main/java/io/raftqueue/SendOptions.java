@@ -142,7 +142,11 @@ public record SendOptions(
         return new SendOptions(key, all, group, delay, timeToLive, priority, name, keepExisting, at);
     }
 
-    /** Returns a copy with the given message group. */
+    /**
+     * Returns a copy with the given message group.
+     *
+     * <p>The queue's {@code delay} setting does not apply to a grouped message, except in an SQS FIFO queue.
+     */
     public SendOptions group(String value) {
         return new SendOptions(key, headers, value, delay, timeToLive, priority, name, keepExisting, at);
     }
@@ -175,6 +179,8 @@ public record SendOptions(
      * its name, it loses the name and is still delivered. A send with a known {@link #key()} replaces nothing. Not
      * allowed in a group. Requires all members to run 0.3.0 or later.
      *
+     * <p>Replaced and cancelled messages count as purged. A codec's headers cannot set a name, a priority or a tenant.
+     *
      * @param value 1 to 128 characters, without control characters
      * @see RaftQueue#cancel(String)
      * @see RaftQueue#find(String)
@@ -187,6 +193,9 @@ public record SendOptions(
     /**
      * Returns a copy that stores nothing if a message with its {@link #name()} is waiting, and returns that message's
      * id. The send is rejected if it has no name.
+     *
+     * <p>Only a message that will be delivered again is kept. One whose lease has expired is treated as leased,
+     * because a late acknowledgement still counts, and one that would expire before its retry is replaced.
      *
      * @since 0.3.0
      */
@@ -212,7 +221,7 @@ public record SendOptions(
      * option; keys, names and groups stay queue-wide. It is kept in the header {@code raftqueue.tenant}, so options that
      * copy the headers of a received message have its tenant. Requires all members to run 0.5.0 or later.
      *
-     * @param value 1 to 128 characters, without control characters
+     * @param value 1 to 128 characters, without control characters; not {@code .} or {@code ..}
      * @see RaftQueue#tenants
      * @since 0.5.0
      */

@@ -22,6 +22,14 @@ import org.jspecify.annotations.Nullable;
  * are case-sensitive. A filter has up to 100 values, with 8,192 characters in them and their header names. The methods
  * throw {@link IllegalArgumentException} beyond that, and for an empty name or value.
  *
+ * <p>The topic checks the idempotency key, and issues the id that a send returns. Each copy has an id of its own
+ * queue, and its retries and redrives reach no other subscriber.
+ *
+ * <p>A name replaces or keeps a message in each subscriber, and cancelling it on the topic cancels it in all
+ * subscribers, whatever their filters and whoever sent it. So prefix the names if a queue also gets messages from
+ * elsewhere. A name also replaces a message that the topic still holds, if a subscriber gets the new one. A send is
+ * reported as kept if the subscribers kept their messages and none stored it.
+ *
  * @since 0.5.0
  */
 public final class Subscription {
@@ -80,6 +88,10 @@ public final class Subscription {
     /**
      * Sets whether the queue misses the sends that do not fit within its limits. By default it refuses them, and then no
      * subscriber gets them.
+     *
+     * <p>The queue misses a batch as a whole, or only a tenant's part if that exceeds {@code tenantMaxMessages}. It
+     * still refuses a message that exceeds its {@code maxMessageBytes}, would expire before its delay ends, or would
+     * take heap while the queue has used up its share.
      */
     public Subscription dropWhenFull(boolean drop) {
         return new Subscription(queue, filter, drop);

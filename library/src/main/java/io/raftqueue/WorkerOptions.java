@@ -106,7 +106,13 @@ public record WorkerOptions(
         return with(copy -> copy.drain = time);
     }
 
-    /** Returns a copy with the given executor. */
+    /**
+     * Returns a copy with the given executor.
+     *
+     * <p>If the executor rejects a task, the waiting messages are released. Without an executor, handlers run on
+     * threads that the workers of a node or client share. Those inherit no {@link InheritableThreadLocal} values, and
+     * have the context class loader of the thread that opened the node or client.
+     */
     public WorkerOptions executor(Executor other) {
         return with(copy -> copy.executor = other);
     }

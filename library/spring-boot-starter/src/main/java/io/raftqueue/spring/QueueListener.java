@@ -27,6 +27,15 @@ import java.lang.annotation.Target;
  * <p>Listeners start when the application is ready, and stop receiving when its shutdown begins. All string attributes
  * resolve <code>${...}</code> placeholders.
  *
+ * <p>A method that defers its work in another way, by being {@code suspend} or by returning a {@code Callable}, a
+ * {@code Flow} or a {@code Job}, also fails the startup. If the declared type hides that, the message is rejected.
+ * Kotlin's {@code Result} and a {@code Try} are unwrapped, and their failure counts as thrown. A batch listener, or
+ * one that settles its delivery itself, stores a result by calling {@code setResult} before the ack.
+ *
+ * <p>Several listeners on one queue compete for its messages, whatever their parameter types. Listeners keep the JVM
+ * running without a web server. A lazy bean with listeners is created at startup; if it comes from a {@code @Bean}
+ * method, the return type must be the class that has the listeners.
+ *
  * @since 0.3.0
  */
 @Documented
