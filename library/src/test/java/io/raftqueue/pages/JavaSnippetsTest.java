@@ -38,6 +38,9 @@ class JavaSnippetsTest {
             + " import io.raftqueue.http.*; import io.raftqueue.testing.*; import io.opentelemetry.context.*; import io.opentelemetry.context.propagation.*;"
             + " import io.opentelemetry.api.trace.propagation.*; public class %s extends SnippetProgram { protected void run() throws Exception {\n";
 
+    /** These pages have whole programs, which EmbeddedTutorialIT and SpringTutorialTest run. */
+    private static final List<String> TUTORIALS = List.of("library/README.md", "library/spring-boot-starter/README.md");
+
     @TempDir
     Path directory;
 
@@ -47,6 +50,7 @@ class JavaSnippetsTest {
         for (Page page : Page.all()) {
             examples.addAll(page.blocks("java"));
         }
+        examples.removeIf(example -> TUTORIALS.contains(example.page().toString()));
         String programs = programs();
         examples.removeIf(example -> programs.contains(inOneLine(example.text())));
         assertThat(examples).hasSizeGreaterThan(8);

@@ -52,7 +52,7 @@ class ManualRulesTest {
 
     @Test
     void theReadmeRepeatsItsFiguresFromTheBenchmarks() throws IOException {
-        String figure = "\\d+(?:[.,]\\d+)+";
+        String figure = "\\d+(?:[.,]\\d+)*";
         String section = find("(?s)## Guarantees and performance.*?\n## ", text(Page.of("README.md")))
                 .get(0);
         assertThat(find(figure, section))
@@ -63,7 +63,7 @@ class ManualRulesTest {
     @Test
     void everyBenchmarkResultNamesItsTest() throws IOException {
         List<List<String>> rows = Page.of("library/docs/benchmarks.md")
-                .tables("## Throughput and latency", "## Backlog and footprint", "## Failover", "## Fault injection");
+                .tables("## Throughput and latency", "## Backlog and footprint", "## Failover");
         assertThat(rows).isNotEmpty().allSatisfy(row -> assertThat(row.get(2)).matches("`\\w+(,\\w+)*`(, `\\w+`)*"));
     }
 

@@ -14,22 +14,22 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The monitoring page lists exactly the metrics of {@code GET /metrics}, with their types. */
+/** The metrics page lists exactly the metrics of {@code GET /metrics}, with their types. */
 class MetricsPageTest {
     private static final String TYPE = "# TYPE ";
 
     @Test
     void everyMetricIsDocumented() throws Exception {
-        List<String> documented = Page.of("server-launcher/docs/monitoring.md")
+        List<String> documented = Page.of("server-launcher/docs/metrics.md")
                 .tables(
-                        "### Queues",
-                        "### Topics",
-                        "### Outcomes",
-                        "### Node and cluster",
-                        "### Replication",
-                        "### Storage",
-                        "### Shared limits",
-                        "### HTTP, TLS and process")
+                        "## Queues",
+                        "## Topics",
+                        "## Outcomes",
+                        "## Node and cluster",
+                        "## Replication",
+                        "## Storage",
+                        "## Shared limits",
+                        "## HTTP, TLS and process")
                 .stream()
                 .flatMap(row -> Page.code(row.get(0)).stream().map(name -> name + " " + row.get(1)))
                 .toList();

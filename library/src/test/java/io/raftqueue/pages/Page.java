@@ -48,8 +48,14 @@ public record Page(Path file, List<String> lines) {
 
     public static List<Page> all() throws IOException {
         List<Page> pages = new ArrayList<>();
-        for (String folder :
-                List.of("", ".github", "library", "library/docs", "server-launcher", "server-launcher/docs")) {
+        for (String folder : List.of(
+                "",
+                ".github",
+                "library",
+                "library/docs",
+                "library/spring-boot-starter",
+                "server-launcher",
+                "server-launcher/docs")) {
             try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
                 for (Path file : files.filter(each -> each.toString().endsWith(".md"))
                         .sorted()
@@ -71,7 +77,7 @@ public record Page(Path file, List<String> lines) {
             boolean hasOutput =
                     end + 1 < lines.size() && FENCE.matcher(lines.get(end + 1)).matches();
             String next = hasOutput ? lines.get(end + 1).substring(3) : "sh";
-            String output = Set.of("sh", "java", "xml").contains(next) ? "" : text(end + 1);
+            String output = Set.of("sh", "bash", "java", "xml").contains(next) ? "" : text(end + 1);
             boolean isOutput = !blocks.isEmpty()
                     && !blocks.get(blocks.size() - 1).output().isEmpty()
                     && lines.get(i - 1).equals("```");

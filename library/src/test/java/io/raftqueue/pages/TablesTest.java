@@ -111,6 +111,7 @@ class TablesTest {
                 "## Messages and queues",
                 "## Topics",
                 "## Workers",
+                "## Dead letters",
                 "## Outcomes",
                 "## Administration")) {
             for (List<String> row : Page.of("server-launcher/docs/http-api.md").tables(heading)) {

@@ -29,7 +29,8 @@ class CommandPagesTest {
 
     @Test
     void theIndexListsEveryCommand() throws IOException {
-        String index = String.join("\n", Page.of("server-launcher/COMMANDS.md").lines());
+        String index =
+                Page.of("server-launcher/docs/cli.md").tables("## Commands").toString();
         assertThat(COMMAND.matcher(index).results().map(found -> found.group(1)))
                 .hasSameElementsAs(commands.values().stream()
                         .filter(command ->

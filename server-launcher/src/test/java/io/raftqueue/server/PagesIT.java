@@ -44,7 +44,7 @@ class PagesIT {
     /** The order matters: each page continues with the cluster that the previous ones leave. */
     private static final List<String> PAGES = List.of(
             "README.md",
-            "server-launcher/docs/monitoring.md",
+            "server-launcher/docs/metrics.md",
             "server-launcher/docs/install.md",
             "server-launcher/docs/configuration.md",
             "server-launcher/docs/security.md",
@@ -53,6 +53,8 @@ class PagesIT {
             "server-launcher/docs/backup-restore.md",
             "server-launcher/docs/export-import.md",
             "server-launcher/docs/cli.md");
+
+    private static final String TUTORIAL = "server-launcher/README.md";
 
     /** Read-only commands that print a node's periodically published view of the cluster. */
     private static final Pattern STATUS_COMMAND = Pattern.compile("\\S*queue status .*|curl .*/stats");
@@ -73,6 +75,11 @@ class PagesIT {
             return Files.readString(output);
         }
 
+        void kill() throws InterruptedException {
+            Stream.concat(process.descendants(), Stream.of(process.toHandle())).forEach(ProcessHandle::destroyForcibly);
+            process.waitFor();
+        }
+
         /** Whether this is a running node, which first prints its listen addresses. */
         boolean isNode() throws IOException {
             return process.isAlive() && printed().contains(", http http");
@@ -91,17 +98,11 @@ class PagesIT {
     @AfterEach
     void killAll() throws Exception {
         for (Terminal terminal : terminals) {
-            Stream.concat(
-                            terminal.process().descendants(),
-                            Stream.of(terminal.process().toHandle()))
-                    .forEach(ProcessHandle::destroyForcibly);
-            terminal.process().waitFor();
+            terminal.kill();
         }
     }
 
-    @Test
-    @Tag("slow")
-    void everyCommandDoesWhatThePagesShow() throws Exception {
+    private void install() throws IOException {
         Path jar = Files.createDirectories(directory.resolve("server-launcher/target"))
                 .resolve("queue.jar");
         Files.copy(Path.of(System.getProperty("queue.jar")), jar);
@@ -121,9 +122,25 @@ class PagesIT {
                   <root level="INFO"><appender-ref ref="out"/></root>
                 </configuration>
                 """);
+    }
 
+    @Test
+    @Tag("slow")
+    void theTutorialsMessageSurvivesItsFirstNode() throws Exception {
+        install();
+        List<Page.Block> steps = Page.of(TUTORIAL).blocks("sh");
+        int last = steps.size() - 1;
+        paste(steps.subList(0, last));
+        terminals.get(0).kill();
+        paste(steps.subList(last, steps.size()));
+    }
+
+    @Test
+    @Tag("slow")
+    void everyCommandDoesWhatThePagesShow() throws Exception {
+        install();
         for (String page : PAGES) {
-            paste(Page.of(page));
+            paste(Page.of(page).blocks());
         }
 
         assertThat(terminals.stream().filter(terminal -> terminal.process().isAlive()))
@@ -135,12 +152,13 @@ class PagesIT {
         assertThat(Page.all().stream()
                         .filter(page -> page.blocks("sh").stream()
                                 .anyMatch(block -> !block.text().startsWith(".ci/")))
-                        .map(Page::toString))
+                        .map(Page::toString)
+                        .filter(page -> !page.equals(TUTORIAL)))
                 .containsExactlyInAnyOrderElementsOf(PAGES);
     }
 
-    private void paste(Page page) throws Exception {
-        for (Page.Block block : page.blocks()) {
+    private void paste(List<Page.Block> blocks) throws Exception {
+        for (Page.Block block : blocks) {
             if (block.language().equals("sh")
                     && STATUS_COMMAND.matcher(block.text().strip()).matches()) {
                 awaitStatus(block);
@@ -153,7 +171,7 @@ class PagesIT {
                     assertThat(normalize(printed)).as("%s", block).isEqualTo(normalize(block.output()));
                     readReceipt(printed, block.output());
                 }
-            } else if (block.language().isEmpty() && page.toString().equals("README.md") && !block.isOutput()) {
+            } else if (block.language().isEmpty() && block.page().toString().equals("README.md") && !block.isOutput()) {
                 awaitLines(block);
             }
         }

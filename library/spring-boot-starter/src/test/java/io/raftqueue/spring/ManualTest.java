@@ -38,7 +38,7 @@ class ManualTest {
             metadata.put(name, property.path("defaultValue").asText());
         });
         Map<String, String> table = new TreeMap<>();
-        for (List<String> row : manual("spring-boot.md").tables("## Properties")) {
+        for (List<String> row : manual("spring-properties.md").tables("## Properties")) {
             Page.code(row.get(0)).forEach(name -> table.put(name, row.get(1).replace("`", "")));
         }
         Page.olderNames().forEach(metadata::remove);
