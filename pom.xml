@@ -46,7 +46,7 @@
     <!-- Fixed, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. CONTRIBUTING.md describes each.
+    <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. .github/TESTS.md describes each.
          .ci/run reads this line, and runs the tests of every tag but benchmark. -->
     <excludedGroups>gate,compatibility,fuzz,slow,campaign,machine,browser,stock,strict,benchmark</excludedGroups>
 

@@ -92,6 +92,7 @@ class EmbeddedTutorialIT {
                         .containsSubsequence(lines));
     }
 
+    @SuppressWarnings("BanJNDI") // the address comes from a local JVM
     private JMXConnector attach() throws Exception {
         String pid = Long.toString(program.pid());
         await().atMost(TIMEOUT)
