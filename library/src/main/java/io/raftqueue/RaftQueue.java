@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Guarantees.</b> When {@code send} returns, the message is on disk on a majority of the nodes and is never lost.
  * A message is removed only once. If one send returns before another starts, its message is delivered first, unless it
- * is delayed or has a lower priority.
+ * is delayed, has a lower priority, waits for its group or belongs to another tenant.
  * Sends by one caller through one member are delivered in call order, including asynchronous sends.
  * Concurrent sends are put in a single order that all consumers observe. {@link #take()} and {@link #poll()} deliver at
  * most once; {@link #lease()} and {@link #subscribe(int, Handler)} deliver at least once.

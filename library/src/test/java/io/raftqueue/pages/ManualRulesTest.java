@@ -67,6 +67,20 @@ class ManualRulesTest {
         assertThat(rows).isNotEmpty().allSatisfy(row -> assertThat(row.get(2)).matches("`\\w+(,\\w+)*`(, `\\w+`)*"));
     }
 
+    /** Removing one line of a wrapped paragraph leaves half a sentence behind. */
+    @Test
+    void paragraphsAndListItemsEndTheirLastSentence() throws IOException {
+        List<String> unfinished = new ArrayList<>();
+        for (Page page : Page.all()) {
+            String prose = text(page).replaceAll("(?ms)^ *```.*?^ *```", "").replaceAll("(?m)^[#|!].*", "");
+            Pattern.compile("\n\\s*\n|\n(?= *(?:-|\\d+\\.) )")
+                    .splitAsStream(prose)
+                    .filter(paragraph -> !paragraph.isBlank() && !paragraph.matches("(?s).*[.:;?][*)`\"]*\\s*"))
+                    .forEach(paragraph -> unfinished.add(page + ": " + paragraph));
+        }
+        assertThat(unfinished).isEmpty();
+    }
+
     @Test
     void exampleTimesAreAccepted() throws IOException {
         List<String> times = new ArrayList<>();
