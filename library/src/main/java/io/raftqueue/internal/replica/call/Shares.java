@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.text.ByteText;
@@ -29,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class Shares {
     /** Less room than this fits no message of a tenant, so the queue is full for all of them. */
     private static final long MIN_BYTES = Growth.MESSAGE_BYTES + Growth.TENANT_BYTES;
+
+    /** A user is small while it holds less than this part of the average. */
+    private static final int SMALL_DIVISOR = 4;
+
+    /** Small users may exceed their room by this part of what all hold, which is at most half of the {@link ShareRule}'s margin. */
+    private static final int OVERDRAFT_DIVISOR = 128;
 
     private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_REMEMBERED = 256;
@@ -117,8 +124,8 @@ final class Shares {
         String largest = Collections.max(demand.queues, Comparator.comparingLong(this::heldBy));
         var queue = new User(addressed, null);
         long held = heldBy(demand.queues) + pending(queue);
-        long room = resource.room(held, pending, drains);
         Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
+        long room = resource.room(held, pending - overdraft(largest, held, tenant, demand.bytes), drains);
         boolean tenantFull =
                 tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
         if (!tenantFull && demand.bytes <= room) {
@@ -136,6 +143,26 @@ final class Shares {
             refusals.put(excess.user(), new Refusal(demand.queues, demand.bytes + pending, nanoTime.getAsLong()));
         }
         return excess;
+    }
+
+    /**
+     * Large users stop just short of the limit, and growth that needs no admission, such as that of the log's index, takes the rest.
+     * A small queue or tenant must outlast that. Thread-safe without a tenant.
+     */
+    private long overdraft(String queue, long held, @Nullable Holding tenant, long more) {
+        long all = resource.heldByAll();
+        boolean small = isSmall(held + more, all, usages.all().size())
+                || (tenant != null && isSmall(tenant.bytes() + more, held, tenantCount(queue)));
+        return small ? all / OVERDRAFT_DIVISOR : 0;
+    }
+
+    private static boolean isSmall(long own, long all, int users) {
+        return own < all / Math.max(1, users) / SMALL_DIVISOR;
+    }
+
+    private int tenantCount(String queue) {
+        ReplicatedQueueStats stats = usages.state().stats(queue);
+        return stats == null ? 0 : stats.deliveries().tenants();
     }
 
     /** Whether the bytes would fit even if one tenant held everything. Then a command needs no lookup. */
@@ -224,9 +251,9 @@ final class Shares {
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */
     boolean refuses(String queue) {
         Refusal last = refusals.get(new User(queue, null));
-        return last == null
-                ? resource.room(heldBy(queue), 0, false) < Growth.MESSAGE_BYTES
-                : resource.room(heldBy(last.queues()), 0, false) < last.bytes();
+        long held = last == null ? heldBy(queue) : heldBy(last.queues());
+        long bytes = last == null ? Growth.MESSAGE_BYTES : last.bytes();
+        return resource.room(held, -overdraft(queue, held, null, bytes), false) < bytes;
     }
 
     /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
@@ -235,8 +262,9 @@ final class Shares {
         Set<String> queues = last == null ? Set.of(queue) : last.queues();
         Holding holding = largestTenant(queue, queues, List.of(tenant));
         long held = heldBy(queues);
-        return tenantRoom(holding == null ? 0 : holding.bytes(), held, resource.room(held, 0, false))
-                < (last == null ? MIN_BYTES : last.bytes());
+        long bytes = last == null ? MIN_BYTES : last.bytes();
+        long room = resource.room(held, -overdraft(queue, held, holding, bytes), false);
+        return tenantRoom(holding == null ? 0 : holding.bytes(), held, room) < bytes;
     }
 
     private boolean refuses(User user) {

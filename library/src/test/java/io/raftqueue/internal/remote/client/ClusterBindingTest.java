@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.StoreProgress;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -51,6 +52,7 @@ class ClusterBindingTest {
         return List.of(
                 ack,
                 new DeliveryCommand.AckLeased("q", uid, deliveries),
+                new StoreProgress("q", uid, deliveries.get(0), body),
                 new AckWithResults(ack, List.of(0), List.of(body)),
                 new DeliveryCommand.Nack("q", uid, deliveries, DeliveryCommand.NackType.RELEASE, -1, null),
                 new DeliveryCommand.Extend("q", uid, deliveries, 1_000, true),

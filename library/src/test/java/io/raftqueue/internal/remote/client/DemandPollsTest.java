@@ -206,6 +206,10 @@ class DemandPollsTest extends ScriptedClientFixture {
         first.next(AwaitDemand.class).lose();
         second.next(RevokePolls.class).respond();
 
-        assertThat(second.next(AwaitDemand.class).request.added()).hasSize(2);
+        List<?> added;
+        do {
+            added = second.next(AwaitDemand.class).request.added();
+        } while (added.isEmpty()); // a spare poll may arrive first
+        assertThat(added).hasSize(2);
     }
 }

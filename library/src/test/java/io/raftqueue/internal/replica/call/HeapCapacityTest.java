@@ -676,10 +676,22 @@ class HeapCapacityTest {
     }
 
     @Test
-    void aFullQueueRefusesNewTenantsAndNewSubscriptionsButNotRepeatedOnes() {
+    void aFullQueueTakesOnlyAFewMessagesOfNewTenants() {
         fillWithDelayed("q");
-        assertThat(isRejected(sendAs("new", 1))).isTrue();
+        assertThat(capacity.refusesSends("q", "new")).isFalse();
+        int tenants = 0;
+        while (!isRejected(sendAs("t" + tenants, 1))) {
+            apply(sendAs("t" + tenants++, 1));
+        }
+
+        assertThat(tenants).isBetween(1, 50);
         assertThat(capacity.refusesSends("q", "new")).isTrue();
+    }
+
+    @Test
+    void aFullQueueRefusesNewSubscriptionsButNotRepeatedOnes() {
+        fillWithDelayed("q");
+
         assertThat(isRejected(subscribe("q", 1))).isTrue();
 
         apply(subscribe("q", 1));
