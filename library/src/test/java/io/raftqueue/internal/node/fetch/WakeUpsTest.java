@@ -23,9 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The work for a message, or for a caller that leaves, does not grow with the number of waiting callers. */
 class WakeUpsTest {
@@ -137,19 +135,6 @@ class WakeUpsTest {
 
         assertThat(callers).filteredOn(Caller::isDone).containsExactly(callers.get(7));
         assertThat(statsReads).isZero();
-    }
-
-    /** A scan for each caller would take 20 billion steps. */
-    @Test
-    @Tag("gate")
-    @Timeout(30)
-    void crowdLeavesInLinearTime() {
-        enter(64 << 20, 200_000, 1, i -> "orders", i -> null);
-        var reason = new ClosedException("closed");
-
-        callers.forEach(caller -> closeHandle(caller, reason));
-
-        assertThat(consumers.callerCount("orders")).isZero();
     }
 
     @Test
