@@ -719,12 +719,12 @@ class WebUiTest {
     void aRunningJobShowsItsProgressAndIsCancelled() throws InterruptedException {
         RaftQueue<String> exports = queue("exports");
         exports.changeSettings(Map.of("lease", "1h"));
-        exports.sendAll(List.of("orders", "customers"));
+        List<Long> ids = exports.sendAll(List.of("orders", "customers"));
         var orders = exports.lease();
         orders.progress(Map.of("done", 250, "total", 1_000));
         exports.lease().progress("<b>sorting</b>");
         Page page = open("#/queues/exports");
-        page.waitForCondition(() -> exports.progress(2, String.class) != null);
+        page.waitForCondition(() -> exports.progress(ids.get(1), String.class) != null);
 
         link(page, "Leased 2").click();
         Locator progress = page.locator("summary .progress");
@@ -742,7 +742,7 @@ class WebUiTest {
         orders.release();
         poll(page);
         assertThat(progress.locator("progress")).hasCount(0);
-        assertThat(exports.find(1)).isNull();
+        assertThat(exports.find(orders.id())).isNull();
         NODES.get(0).deleteQueue("exports").join();
     }
 
