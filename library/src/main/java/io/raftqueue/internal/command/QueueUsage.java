@@ -35,7 +35,7 @@ public record QueueUsage(
         return withSnapshotAllowance(messageHeap + keyHeap);
     }
 
-    /** Returns all heap bytes that the node has set aside for its content. */
+    /** Returns all heap bytes that the node has reserved for its content. */
     public long heap() {
         return chargedHeap() + outcomeHeap;
     }

@@ -310,13 +310,13 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public <R> void setResult(R value, PayloadCodec<R> codec) {
-        if (isSettledForGood()) {
+        if (isSettledOrSettling()) {
             throw new IllegalStateException(this + " is already settled: set its result before the ack");
         }
         result = leases.node.results.encode(fetched.queue(), value, codec);
     }
 
-    private boolean isSettledForGood() {
+    private boolean isSettledOrSettling() {
         Attempt<T> attempt = lastAttempt;
         return settled && (attempt == null || !attempt.done().isCompletedExceptionally());
     }
@@ -328,7 +328,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public <R> void progress(R value, PayloadCodec<R> codec) {
-        if (isSettledForGood()) {
+        if (isSettledOrSettling()) {
             throw new IllegalStateException(this + " is already settled, so it takes no more progress");
         } else if (cancelled || ended) {
             stopped = true;

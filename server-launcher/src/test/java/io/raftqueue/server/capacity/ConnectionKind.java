@@ -4,7 +4,7 @@ import io.raftqueue.internal.remote.ClientRequest;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** What a connection sends before it falls silent. The value in a shape is the number of such connections. */
+/** What a connection sends before it goes idle. The value in a shape is the number of such connections. */
 enum ConnectionKind implements Dimension {
     IDLE,
     POLLING,

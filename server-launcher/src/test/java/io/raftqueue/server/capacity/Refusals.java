@@ -52,7 +52,7 @@ final class Refusals {
                 && !Neighbors.HEALTHY.equals(cause.tenant());
     }
 
-    /** Whether a queue or tenant has been refused for good. */
+    /** Whether a queue or tenant has been refused permanently. */
     boolean reachedLimit() {
         return !Set.of(ErrorCode.OVERLOADED, ErrorCode.HEAP_FULL).containsAll(counts.keySet());
     }

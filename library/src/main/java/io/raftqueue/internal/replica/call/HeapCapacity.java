@@ -230,7 +230,7 @@ public final class HeapCapacity implements AutoCloseable {
         return Math.max(0, Math.min(limit, ceiling - limits.heap() / MIN_RESERVE_DIVISOR));
     }
 
-    /** Returns the part of {@link #used} that is only set aside for snapshots. */
+    /** Returns the part of {@link #used} that is only reserved for snapshots. */
     long snapshotAllowance() {
         return state.used() - usage.total() - logIndexBytes;
     }

@@ -34,7 +34,6 @@ public final class Probe {
     /** Longer than the interval at which a node measures its state. */
     private static final long SETTLE_MILLIS = 150;
 
-    private static final int MAX_MEASUREMENTS = 40;
     private static final long SETTLED_BYTES = 128 << 10;
 
     /** One run releases the removed messages, the next compacts, and the last deletes; with one to spare. */
@@ -139,7 +138,8 @@ public final class Probe {
         while (planted.size() < messages / 1_000) {
             planted.add(new byte[(int) plantedBytes * 1_000]);
         }
-        for (int i = 0; i < MAX_MEASUREMENTS; i++) {
+        long end = deadline(); // closing thousands of connections takes seconds
+        while (System.nanoTime() - end < 0) {
             long before = accounts.budgetBytes() + accounts.cacheBytes();
             Thread.sleep(SETTLE_MILLIS);
             if (isStill(before)) {
