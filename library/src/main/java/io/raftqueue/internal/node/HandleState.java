@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import java.util.function.Supplier;
@@ -12,11 +13,22 @@ final class HandleState {
     private final Runnable afterClose;
     final Lifecycle lifecycle = new Lifecycle();
 
+    @GuardedBy("this")
+    private @Nullable HandleWarnings warnings;
+
     /** @param afterClose run by each call of {@link #close()}, so that a later call waits for the first one */
     HandleState(String queue, ReplicatedNode node, Runnable afterClose) {
         this.queue = queue;
         this.node = node;
         this.afterClose = afterClose;
+    }
+
+    /** They are created at their first use, because each of thousands of long polls has handles of its own. */
+    synchronized HandleWarnings warnings() {
+        if (warnings == null) {
+            warnings = new HandleWarnings();
+        }
+        return warnings;
     }
 
     void checkOpen() {

@@ -47,7 +47,7 @@ public final class Inspection<T> {
      */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
         Set<StoredState> wanted = toStoredStates(states);
-        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, backend.clock());
+        var results = new DecodedResults<MessageStatus<T>>(queue.warnings().undecodable, backend.clock());
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
         while (results.size() < limit && from < end) {

@@ -13,7 +13,6 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
@@ -64,9 +63,6 @@ final class Leases<T> implements WorkSource<T> {
 
     final ReplicatedQueue<T> queue;
     final ReplicatedNode node;
-    private final LimitedWarnings expiredLeases = new LimitedWarnings(100, LOG::warn);
-    private final LimitedWarnings refusedResults = new LimitedWarnings(100, LOG::warn);
-    private final LimitedWarnings deadLetters = new LimitedWarnings(100, LOG::warn);
 
     Leases(ReplicatedQueue<T> queue, ReplicatedNode node) {
         this.queue = queue;
@@ -188,7 +184,9 @@ final class Leases<T> implements WorkSource<T> {
     private CompletableFuture<List<LeasedDelivery<T>>> ackInParts(
             List<LeasedDelivery<T>> deliveries, MessageTooLargeException refusal) {
         if (deliveries.size() == 1) {
-            refusedResults.add(deliveries.get(0) + " failed: " + refusal.getMessage(), node.clock.nanoTime());
+            queue.warnings()
+                    .refusedResults
+                    .add(deliveries.get(0) + " failed: " + refusal.getMessage(), node.clock.nanoTime());
             Settlement nack = Settlement.nack(ErrorText.of(refusal));
             return settle(deliveries, nack).thenApply(stale -> {
                 if (stale.isEmpty()) {
@@ -348,11 +346,13 @@ final class Leases<T> implements WorkSource<T> {
         boolean rejected = settlement.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
         if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(maxDeliveries()))) {
-            deadLetters.add(
-                    "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
-                            + (rejected ? "it was rejected" : "it reached the delivery limit of " + count)
-                            + (settlement.error() == null ? "" : ": " + settlement.error()),
-                    node.clock.nanoTime());
+            queue.warnings()
+                    .deadLetters
+                    .add(
+                            "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
+                                    + (rejected ? "it was rejected" : "it reached the delivery limit of " + count)
+                                    + (settlement.error() == null ? "" : ": " + settlement.error()),
+                            node.clock.nanoTime());
         }
     }
 
@@ -388,10 +388,12 @@ final class Leases<T> implements WorkSource<T> {
                         } else if (!item.ended) {
                             item.ended = true;
                             if (!item.settled) { // otherwise its handler has just settled it
-                                expiredLeases.add(
-                                        "the lease of " + item
-                                                + " expired while it was being handled: it may be handled twice",
-                                        node.clock.nanoTime());
+                                queue.warnings()
+                                        .expiredLeases
+                                        .add(
+                                                "the lease of " + item
+                                                        + " expired while it was being handled: it may be handled twice",
+                                                node.clock.nanoTime());
                             }
                         }
                     }

@@ -67,7 +67,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         ReplicatedQueue.checkLimit(limit);
         queue.awaitReadBarrier();
         MovedDeadLetters moved = MovedDeadLetters.of(node.queueStats(queue.name()));
-        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, node.clock);
+        var results = new DecodedResults<MessageStatus<T>>(queue.warnings().undecodable, node.clock);
         if (moved != null && limit > 0) {
             moved.scan(node, node.queue(moved.holder(), PayloadCodec.raw()).withTimeout(queue.timeout()), dead -> {
                 results.add(() -> decoded(dead, moved.holder()));

@@ -27,7 +27,6 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
@@ -60,8 +59,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link RaftQueue} on the node's backend. Translates calls into commands and results into return values.
@@ -71,7 +68,6 @@ import org.slf4j.LoggerFactory;
  * @param <T> the payload type
  */
 final class ReplicatedQueue<T> implements RaftQueue<T> {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicatedQueue.class);
     private static final long FOREVER = Long.MAX_VALUE;
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
@@ -82,7 +78,6 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     private final View view;
     final SendCommands<T> sendCommands;
     final Leases<T> leases;
-    final LimitedWarnings undecodable = new LimitedWarnings(1, LOG::warn);
 
     /**
      * What differs between the views of one handle.
@@ -592,7 +587,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<Message<T>> browse(int limit) {
-        var messages = new DecodedResults<Message<T>>(undecodable, node.clock);
+        var messages = new DecodedResults<Message<T>>(warnings().undecodable, node.clock);
         browseIterator(limit, false).forEachRemaining(message -> messages.add(() -> decoded(message)));
         return messages.all();
     }
@@ -746,6 +741,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     RaftQueue<T> withNumbering(Supplier<UnaryOperator<Command>> numbering) {
         return with(new View(view.timeoutNanos, view.completionExecutor, view.workerMode, view.consumer, numbering));
+    }
+
+    HandleWarnings warnings() {
+        return handle.warnings();
     }
 
     private ReplicatedQueue<T> with(View other) {

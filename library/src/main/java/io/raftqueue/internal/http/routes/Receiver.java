@@ -51,7 +51,7 @@ final class Receiver<B> {
     private final Fetcher<B> fetcher;
     private final Returner<B> returner;
     private final RaftQueue<EncodedMessage> queue;
-    private final RaftQueue<EncodedMessage> shutdownQueue;
+    private final Duration shutdownTimeout;
 
     /** A handle for this request alone, so that closing it ends only this wait. */
     private final RaftQueue<EncodedMessage> waiting;
@@ -87,7 +87,7 @@ final class Receiver<B> {
         this.fetcher = fetcher;
         this.returner = returner;
         queue = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
-        shutdownQueue = queue.withTimeout(timeout.compareTo(SHUTDOWN_TIMEOUT) < 0 ? timeout : SHUTDOWN_TIMEOUT);
+        shutdownTimeout = timeout.compareTo(SHUTDOWN_TIMEOUT) < 0 ? timeout : SHUTDOWN_TIMEOUT;
         waiting = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
         call.onDisconnect(!wait.isZero(), () -> abort(disconnectedRejection()));
         call.onAbandon(this::cancel);
@@ -120,7 +120,7 @@ final class Receiver<B> {
                 .exceptionallyCompose(failure -> {
                     Problem.Rejection reason = abortReason;
                     return closing && reason == null && isClosed(failure)
-                            ? cancellable(fetcher.fetch(shutdownQueue, max, Duration.ZERO))
+                            ? cancellable(fetcher.fetch(queue.withTimeout(shutdownTimeout), max, Duration.ZERO))
                             : CompletableFuture.failedFuture(reason != null && isClosed(failure) ? reason : failure);
                 })
                 .thenCompose(this::deliverOrReturn);

@@ -15,8 +15,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -34,6 +36,10 @@ public final class LocalConsumers {
     private static final Logger LOG = LoggerFactory.getLogger(LocalConsumers.class);
     private static final long HANDOVER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long SWEEP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Fewer wait queues than this are kept for their next callers. */
+    private static final int MIN_SWEEP_SIZE = 64;
 
     final QueueBackend backend;
 
@@ -64,7 +70,8 @@ public final class LocalConsumers {
     /** The wait queues that a restart has yet to finish with. A new caller replaces one in the map as soon as it begins. */
     private final Queue<WaitingCallers> discarded = new ConcurrentLinkedQueue<>();
 
-    private volatile int sweepAt = 64;
+    private volatile int sweepAt = MIN_SWEEP_SIZE;
+    private final AtomicBoolean sweepScheduled = new AtomicBoolean();
 
     /** Stopped when callers are rejected, also in new wait queues; closed when the backend no longer responds. */
     final Lifecycle lifecycle = new Lifecycle();
@@ -143,17 +150,39 @@ public final class LocalConsumers {
                 waitQueues.remove(key, callers);
             }
             if (waitQueues.size() >= sweepAt) {
-                waitQueues.values().removeIf(WaitingCallers::retire);
-                sweepAt = Math.max(64, 2 * waitQueues.size());
+                sweep();
             }
             var created = new WaitingCallers(queue, mode, this);
             callers = waitQueues.putIfAbsent(key, created);
             if (callers == null) {
                 callers = created;
+                scheduleSweep();
             } else {
                 created.retire();
             }
         }
+    }
+
+    private void sweep() {
+        waitQueues.values().removeIf(WaitingCallers::retire);
+        sweepAt = Math.max(MIN_SWEEP_SIZE, 2 * waitQueues.size());
+    }
+
+    /** Each consumer name has a wait queue, whose heap is charged to nobody once its callers have left. */
+    private void scheduleSweep() {
+        if (waitQueues.size() >= MIN_SWEEP_SIZE && sweepScheduled.compareAndSet(false, true)) {
+            try {
+                var unused = timer.schedule(this::onSweepDue, SWEEP_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException closed) {
+                sweepScheduled.set(false); // the wait queue tells its caller that the node is closed
+            }
+        }
+    }
+
+    private void onSweepDue() {
+        sweepScheduled.set(false);
+        sweep();
+        scheduleSweep();
     }
 
     /**
@@ -236,6 +265,7 @@ public final class LocalConsumers {
     /** Fails all callers and discards their wait queues, which an error may have left inconsistent. */
     public void restart() {
         memory.reset();
+        sweepScheduled.set(false);
         discarded.addAll(waitQueues.values());
         for (WaitingCallers callers = discarded.peek(); callers != null; callers = discarded.peek()) {
             callers.discard();

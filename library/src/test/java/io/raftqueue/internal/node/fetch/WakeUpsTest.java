@@ -12,6 +12,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.time.ManualClock;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -125,6 +126,20 @@ class WakeUpsTest {
 
         assertThat(callers.get(1)).isCompletedWithValue(1);
         assertThat(commands).isEqualTo(2);
+    }
+
+    @Test
+    void theWaitQueuesOfConsumersThatHaveLeftAreDropped() {
+        enterNamedConsumers();
+        clock.advance(Duration.ofSeconds(2));
+
+        callers.subList(1, CALLERS).forEach(caller -> caller.cancel(false));
+        clock.advance(Duration.ofSeconds(2));
+
+        assertThat(consumers.waitQueueCount()).isEqualTo(1);
+        replica.send("orders", 1);
+        commitAll();
+        assertThat(callers.get(0)).isCompletedWithValue(1);
     }
 
     @Test
