@@ -9,6 +9,8 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
@@ -23,9 +25,11 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +108,21 @@ class ClientLookupsTest {
                 ProtocolResponse.decode(post(first("small")).body()).queues().get("small");
         var headers = new HeaderSizes(queue -> stats, Long.MAX_VALUE);
         assertThat(CommandChecks.estimateBytes(take, queue -> stats, headers)).isEqualTo(payload.length());
+    }
+
+    @Test
+    void theFetchesOfOneRequestShareALimitAndEachGetsAMessage() throws IOException {
+        SendOptions largeHeader = SendOptions.none().header("h", "v".repeat(60_000));
+        List<Command> takes = new ArrayList<>();
+        for (String queue : List.of("a", "b", "c", "d")) {
+            node.queue(queue, PayloadCodec.string()).sendAll(Collections.nCopies(50, "x"), each -> largeHeader);
+            takes.add(new Command.Take(queue, 50, 4 << 20, true));
+        }
+
+        var batch = new CommandBatch(CommandCodec.level(takes), new UUID(0, 7), 0, 1, takes);
+        byte[] response = post(new ClientRequest.Apply(batch, 0, 0)).body();
+
+        assertThat(ProtocolResponse.decode(response).bodies().size()).isEqualTo(50 + 50 + 1 + 1);
     }
 
     private void sendLarge() {

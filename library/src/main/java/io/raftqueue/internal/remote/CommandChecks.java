@@ -117,14 +117,18 @@ public final class CommandChecks {
 
     /** Returns the command, or a copy that fetches fewer messages if their headers may be large. */
     public static Command limited(Command command, HeaderSizes headers) {
-        if (command instanceof Command.Take take) {
-            int max = headers.limit(take.queue(), take.max(), false);
-            return max == take.max() ? take : new Command.Take(take.queue(), max, take.maxBytes(), take.multiRun());
-        } else if (command instanceof DeliveryCommand.Lease lease) {
-            int max = headers.limit(lease.queue(), lease.max(), true);
-            return max == lease.max() ? lease : lease.withMax(max);
+        int wanted = (int) maxFetchMessages(command);
+        return wanted == 0
+                ? command
+                : limited(command, headers.limit(command.queue(), wanted, command instanceof DeliveryCommand.Lease));
+    }
+
+    /** Returns the command, or a copy that fetches no more than {@code max} messages. */
+    public static Command limited(Command command, int max) {
+        if (command instanceof Command.Take take && take.max() > max) {
+            return new Command.Take(take.queue(), max, take.maxBytes(), take.multiRun());
         }
-        return command;
+        return command instanceof DeliveryCommand.Lease lease && lease.max() > max ? lease.withMax(max) : command;
     }
 
     /** Returns the maximum number of messages that this command fetches. */

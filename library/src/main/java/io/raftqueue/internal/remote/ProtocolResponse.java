@@ -183,9 +183,10 @@ public record ProtocolResponse(
     }
 
     private byte[] write(Protocol protocol) {
-        long size = 256 + 64L * queues.size() + 8L * results.size();
+        // Large bodies are copied only once, into the result: the server reserves memory for no further copy.
+        long size = 256 + 256L * queues.size() + 32L * results.size();
         for (Body body : bodies) {
-            size += 24 + body.bytes().length;
+            size += 24 + WireWriter.copiedSize(body.bytes());
         }
         WireWriter out = new WireWriter((int) Math.min(size, Integer.MAX_VALUE / 2));
         out.putByte(protocol.version()).putByte(level).putVarint(secret);
@@ -214,7 +215,7 @@ public record ProtocolResponse(
         out.putVarint(bodies.size());
         for (Body body : bodies) {
             out.putVarint(body.queue()).putVarint(body.body()).putVarint(body.bytes().length);
-            out.putBytes(body.bytes());
+            out.putShared(body.bytes());
         }
         out.putFlag(messages != null);
         if (messages != null) {
@@ -223,7 +224,7 @@ public record ProtocolResponse(
         if (demands != null) {
             demands.write(out);
         }
-        return out.toByteArray();
+        return out.toParts().join();
     }
 
     private static void write(QueueBackend.Messages messages, boolean extended, WireWriter out) {

@@ -5,7 +5,6 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Selection;
@@ -204,11 +203,9 @@ public final class ClientService implements ClientEndpoint {
         if (!(request instanceof ClientRequest.Apply apply)) {
             return 0;
         }
-        long all = 0;
-        for (Command command : apply.batch().commands()) {
-            all += CommandChecks.estimateBytes(command, backend::queueStats, backend.headerSizes());
-        }
-        return all;
+        var allowance = new FetchAllowance(backend);
+        apply.batch().commands().forEach(allowance::admit);
+        return allowance.bytes();
     }
 
     private CompletableFuture<ProtocolResponse> getStats(List<String> requested, ClientPermissions permissions) {

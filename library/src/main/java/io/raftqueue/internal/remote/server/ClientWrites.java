@@ -72,6 +72,7 @@ final class ClientWrites {
         Map<Integer, RuntimeException> refused = new HashMap<>();
         Map<String, Long> sentTo = new LinkedHashMap<>();
         Set<String> acknowledged = new LinkedHashSet<>();
+        var allowance = new FetchAllowance(backend);
         for (int i = 0; i < commands.size(); i++) {
             Command command = commands.get(i);
             try {
@@ -82,7 +83,7 @@ final class ClientWrites {
                         request.session(),
                         request.batch().serial(),
                         request.firstPosition() + i,
-                        supported(permitted)));
+                        supported(allowance.admit(permitted))));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
                     if (waiting.waitsFor(command.queue())) {
                         sentTo.merge(command.queue(), (long) CommandCodec.encodedSize(command), Long::sum);

@@ -1,0 +1,42 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.remote.CommandChecks;
+
+/**
+ * Bounds what the takes and leases of one request fetch together. A client does that too, but its stats may be old, and it
+ * may not know the size of the headers. Not thread-safe.
+ */
+final class FetchAllowance {
+    /** As much as one fetch may return in payloads and headers. */
+    private static final long MAX_BYTES = 2 * CommandChecks.MAX_FETCH_BYTES;
+
+    private final QueueBackend backend;
+    private long bytes;
+
+    FetchAllowance(QueueBackend backend) {
+        this.backend = backend;
+    }
+
+    /** Counts and returns the next command. A fetch beyond the limit gets one message, because none means an empty queue. */
+    Command admit(Command command) {
+        long wanted = estimate(command);
+        if (bytes + wanted <= MAX_BYTES) {
+            bytes += wanted;
+            return command;
+        }
+        Command single = CommandChecks.limited(command, 1);
+        bytes += estimate(single);
+        return single;
+    }
+
+    /** Returns the estimated size of the messages that the admitted commands fetch. */
+    long bytes() {
+        return bytes;
+    }
+
+    private long estimate(Command command) {
+        return CommandChecks.estimateBytes(command, backend::queueStats, backend.headerSizes());
+    }
+}
