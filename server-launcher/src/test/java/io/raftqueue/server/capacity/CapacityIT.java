@@ -95,6 +95,12 @@ class CapacityIT {
 
     @Test
     @Tag("slow")
+    void oneClientLeasesLargeHeadersFromManySubscribersAndCancelsTheJobs() throws Exception {
+        assertKeepsInvariants("SUBSCRIBERS=48 HEADER_BYTES=57000 CONSUMED=100 IS_CANCELLED=1");
+    }
+
+    @Test
+    @Tag("slow")
     void theKeysOfOneTenantFillTheHeap() throws Exception {
         assertKeepsInvariantsAtLimit("BALLAST=66 TENANTS=1 KEYED=1 CONSUMED=100");
     }
@@ -117,6 +123,7 @@ class CapacityIT {
     @ValueSource(
             strings = {
                 "IDLE=10000",
+                "POLLING=5000 WORKER_NAMES=5000 NAME_LENGTH=128",
                 "SQS_POLLING=4000",
                 "CLIENT_POLLING=3000",
                 "STALLED_HEAD=4000",

@@ -37,6 +37,12 @@ final class Ledger {
         book(queue, payload, -1);
     }
 
+    /** A job that is cancelled while it runs never arrives again, but is stored until its lease ends. */
+    synchronized void cancelledWhileLeased(String queue, byte[] payload) {
+        arrived(queue, payload);
+        stored++;
+    }
+
     private synchronized void book(String queue, byte[] payload, int sign) {
         long serial = ByteBuffer.wrap(payload).getLong();
         stored += sign;

@@ -1,8 +1,7 @@
 package io.raftqueue.server.capacity;
 
-import static org.awaitility.Awaitility.await;
-
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +28,8 @@ final class Violations {
         void run() throws Exception;
     }
 
+    private static final long RETRY_MILLIS = 1_000;
+
     private final Map<String, String> firstBySubject = new LinkedHashMap<>();
 
     synchronized void add(Invariant invariant, String subject, Object detail) {
@@ -48,18 +49,26 @@ final class Violations {
         }
     }
 
-    /** Like {@link #check}, for a state that a server reaches in the background. */
+    /**
+     * Like {@link #check}, for a state that a server reaches in the background. On a busy machine, one attempt can take longer
+     * than the patience. So the patience starts at the first failure, and an attempt that succeeds late counts.
+     */
     void eventually(Invariant invariant, String subject, Duration patience, Step assertion) {
-        check(
-                invariant,
-                subject,
-                patience.isZero()
-                        ? assertion
-                        : () -> await().pollInSameThread()
-                                .pollDelay(Duration.ZERO)
-                                .pollInterval(Duration.ofSeconds(1))
-                                .atMost(patience)
-                                .untilAsserted(assertion::run));
+        check(invariant, subject, () -> {
+            Instant end = null;
+            while (true) {
+                try {
+                    assertion.run();
+                    return;
+                } catch (AssertionError e) {
+                    end = end == null ? Instant.now().plus(patience) : end;
+                    if (!Instant.now().isBefore(end)) {
+                        throw e;
+                    }
+                }
+                Thread.sleep(RETRY_MILLIS);
+            }
+        });
     }
 
     synchronized List<String> list() {

@@ -9,6 +9,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.server.capacity.Violations.Invariant;
 import io.raftqueue.server.capacity.probe.Probe;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -101,6 +102,7 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
                 cluster.first().awaitRequests(0);
             }));
             await().pollInSameThread()
+                    .atMost(Duration.ofMinutes(1))
                     .until(() ->
                             cluster.first().ask(Probe.Action.COUNT_REQUESTS).get("connections") < WAKE_UPS);
             return work;

@@ -67,7 +67,7 @@ enum WorkerBehavior implements Dimension {
     IS_CANCELLED {
         @Override
         CompletableFuture<?> handle(Job job) {
-            return Parallel.call(() -> job.queue().cancel(job.delivery().id())).thenRun(job::finished);
+            return Parallel.call(() -> job.queue().cancel(job.delivery().id())).thenRun(job::cancelled);
         }
     },
     HANGS {
@@ -90,6 +90,10 @@ enum WorkerBehavior implements Dimension {
             String error = "no customer " + delivery.id();
             ledger.addSideBytes(error.length());
             return error;
+        }
+
+        void cancelled() {
+            ledger.cancelledWhileLeased(queue.name(), delivery.payload());
         }
 
         void finished() {
