@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.ShareRule;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -19,6 +20,7 @@ final class BodyMemory {
     private final long limit;
     private final HeapShare heap;
     private final AtomicLong used = new AtomicLong();
+    private final AtomicBoolean refused = new AtomicBoolean();
 
     BodyMemory(long limit, HeapShare heap) {
         this.limit = limit;
@@ -41,10 +43,16 @@ final class BodyMemory {
                 && (total > limit
                         || !OF_BUDGET.allows(heap.used(), delta, heap.budget().free()))) {
             used.addAndGet(-delta);
+            refused.set(true);
             return false;
         }
         heap.add(delta);
         return true;
+    }
+
+    /** Returns whether a body was refused since the last call, in which case stalled transfers must give way. */
+    boolean takeShortage() {
+        return refused.getAndSet(false);
     }
 
     private static long counted(int capacity) {

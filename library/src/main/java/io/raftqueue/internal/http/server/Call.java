@@ -49,6 +49,9 @@ public final class Call implements AuthContext {
     /** A client always gets this long to read a large response, even while others need the memory. */
     private static final long SLOW_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** A large upload may be silent for this long, even while others need its memory. It covers a few retransmissions. */
+    private static final long STALLED_UPLOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** The heap of a waiter in the node, with its futures and its timer. */
     private static final int WAIT_BYTES = 2_600;
 
@@ -77,6 +80,9 @@ public final class Call implements AuthContext {
 
     /** After this time, the response may be dropped to free memory for others. */
     private volatile long droppableFrom = NONE;
+
+    /** After this time, a large body that is still arriving counts as stalled. */
+    private volatile long stalledFrom = NONE;
 
     // The remaining fields are confined to the I/O thread.
     private byte[] body = NOTHING;
@@ -334,10 +340,14 @@ public final class Call implements AuthContext {
                     @Override
                     public void onProgress(int bytes) {
                         extendDeadline(bytes, inFlight.limits.bodyTimeout());
+                        if (bytes > 0 && reader != null && reader.isLarge()) {
+                            stalledFrom = System.nanoTime() + STALLED_UPLOAD_NANOS;
+                        }
                     }
 
                     @Override
                     public void onBody(byte[] bytes) {
+                        stalledFrom = NONE;
                         body = bytes;
                         invokeHandler(handler);
                     }
@@ -353,6 +363,7 @@ public final class Call implements AuthContext {
                     }
                 });
         exchange.addExchangeCompleteListener((ended, next) -> {
+            reading.discardIfIncomplete();
             reading.release();
             next.proceed();
         });
@@ -454,6 +465,7 @@ public final class Call implements AuthContext {
             return;
         }
         responded = true;
+        stalledFrom = NONE;
         Response response =
                 withinMemory(formatted(warnings.isEmpty() ? result : result.with(WarningHeader.NAME, warnings)));
         undelivered = response.undelivered();
@@ -583,6 +595,23 @@ public final class Call implements AuthContext {
         if (droppableFrom != NONE && now - droppableFrom > 0) {
             deadline = now;
         }
+    }
+
+    /** Rejects this request if its large body has stopped arriving, because other bodies need the memory. */
+    void endUploadIfStalled(long now) {
+        if (isStalled(now)) {
+            onIoThread(() -> {
+                if (isStalled(now)) { // more may have arrived in the meantime
+                    respond(Problem.TOO_SLOW.response(
+                            "the body stopped arriving while other requests needed its memory; nothing was stored"));
+                }
+            });
+        }
+    }
+
+    private boolean isStalled(long now) {
+        long from = stalledFrom;
+        return from != NONE && now - from > 0;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.util.HeaderValues;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one connection holds of the {@link ConnectionMemory}, and since when the server has been waiting for its client. The
@@ -60,7 +61,13 @@ final class ClientConnection {
     private long idleSince = System.nanoTime();
 
     @GuardedBy("this")
+    private boolean evicted;
+
+    @GuardedBy("this")
     private boolean released;
+
+    /** The body of the current request. Only the connection's I/O thread calls its methods. */
+    private volatile @Nullable RequestBody body;
 
     ClientConnection(ConnectionMemory memory) {
         this.memory = memory;
@@ -114,9 +121,13 @@ final class ClientConnection {
         charge();
     }
 
-    /** Whether the server has room for a request to grow by this many bytes. */
-    boolean hasRoomFor(long bytes) {
-        return memory.usedByOthers() + bytes <= memory.limitOfOthers();
+    void beginBody(RequestBody arriving) {
+        body = arriving;
+    }
+
+    /** Whether the server has room for a request to grow by this many bytes. An evicted connection gets none. */
+    synchronized boolean hasRoomFor(long bytes) {
+        return !evicted && !released && memory.usedByOthers() + bytes <= memory.limitOfOthers();
     }
 
     /** Charges bytes until the current request ends. A negative number releases them earlier. */
@@ -130,6 +141,7 @@ final class ClientConnection {
     /** @param pipelinedBytes what has already been read of the next request */
     synchronized void endRequest(int pipelinedBytes) {
         inRequest = false;
+        body = null;
         requestBytes = 0;
         headLength = pipelinedBytes;
         charge();
@@ -147,15 +159,28 @@ final class ClientConnection {
 
     /** Returns how long the server has been waiting for the client, or -1 if the client is waiting for the server. */
     synchronized long idleNanos(long now) {
-        return busy || released ? -1 : Math.max(0, now - idleSince);
+        return busy || evicted || released ? -1 : Math.max(0, now - idleSince);
     }
 
-    /** Returns false, and releases nothing, if the client is waiting for the server. */
-    synchronized boolean releaseIfIdle() {
-        if (!busy) {
-            release();
+    /**
+     * Returns false if the client is waiting for the server. The bytes stay charged until the connection is closed, because
+     * its I/O thread may read hundreds of other requests first.
+     */
+    synchronized boolean evictIfIdle() {
+        if (!busy && !evicted) {
+            evicted = true;
+            memory.assignToEvicted(charged);
         }
         return !busy;
+    }
+
+    /** Frees an incomplete body, since a closed connection stays reachable for a while. Must be called on the I/O thread. */
+    void onEvictedAndClosed() {
+        RequestBody arriving = body;
+        if (arriving != null) {
+            arriving.discardIfIncomplete();
+        }
+        release();
     }
 
     /** Releases all bytes. Later charges are ignored. */
@@ -167,6 +192,9 @@ final class ClientConnection {
     private synchronized void charge() {
         long bytes = released ? 0 : fixedBytes + PARSER_FACTOR * longestLine + requestBytes;
         memory.add(bytes - charged);
+        if (evicted) {
+            memory.assignToEvicted(bytes - charged);
+        }
         charged = bytes;
     }
 }

@@ -113,7 +113,7 @@ final class ConnectionLimiter {
 
     /** Evicts idle connections if the heap for connections is nearly used up. */
     void makeRoom() {
-        if (memory.usedByOthers() > searchAboveBytes) {
+        if (memory.keptByOthers() > searchAboveBytes) {
             evictIdleFor(0);
         }
     }
@@ -127,7 +127,7 @@ final class ConnectionLimiter {
     /** Starts before requests are refused, and frees an eighth of the limit, so that sorting is rare. */
     private void evictIdleFor(long minNanos) {
         long eighth = memory.limitOfOthers() / 8;
-        if (memory.usedByOthers() <= 7 * eighth) {
+        if (memory.keptByOthers() <= 7 * eighth) {
             return;
         }
         removeClosed();
@@ -140,10 +140,10 @@ final class ConnectionLimiter {
             }
         });
         candidates.sort(Comparator.comparingDouble(Candidate::cost).reversed());
-        for (int i = 0; i < candidates.size() && memory.usedByOthers() > 6 * eighth; i++) {
+        for (int i = 0; i < candidates.size() && memory.keptByOthers() > 6 * eighth; i++) {
             evict(candidates.get(i).connection());
         }
-        searchAboveBytes = memory.usedByOthers() + eighth / 2;
+        searchAboveBytes = memory.keptByOthers() + eighth / 2;
     }
 
     private boolean evictIdlest() {
@@ -163,12 +163,15 @@ final class ConnectionLimiter {
     /** Returns false if a request has arrived in the meantime, or another thread was faster. */
     private boolean evict(StreamConnection connection) {
         ClientConnection client = open.get(connection);
-        if (client == null || !client.releaseIfIdle()) {
+        if (client == null || !client.evictIfIdle()) {
             return false;
         }
         // Closing ends the current exchange. On another thread, that races with its start, and can leak its request
         // slot.
-        connection.getIoThread().execute(() -> IoUtils.safeClose(connection));
+        connection.getIoThread().execute(() -> {
+            IoUtils.safeClose(connection);
+            client.onEvictedAndClosed();
+        });
         return open.remove(connection) != null;
     }
 }

@@ -15,6 +15,7 @@ final class ConnectionMemory {
 
     private final HeapShare heap;
     private final AtomicLong ofWaits = new AtomicLong();
+    private final AtomicLong ofEvicted = new AtomicLong();
 
     ConnectionMemory(HeapBudget budget) {
         this.heap = budget.share();
@@ -30,6 +31,11 @@ final class ConnectionMemory {
         ofWaits.addAndGet(bytes);
     }
 
+    /** Marks bytes that were added as held by evicted connections, or with a negative number as no longer held by them. */
+    void assignToEvicted(long bytes) {
+        ofEvicted.addAndGet(bytes);
+    }
+
     long used() {
         return heap.used();
     }
@@ -40,6 +46,11 @@ final class ConnectionMemory {
 
     long usedByOthers() {
         return used() - usedByWaits();
+    }
+
+    /** Returns what remains of {@link #usedByOthers} once the evicted connections are closed. */
+    long keptByOthers() {
+        return usedByOthers() - ofEvicted.get();
     }
 
     long limitOfWaits() {

@@ -7,7 +7,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.xnio.XnioExecutor;
@@ -32,7 +31,6 @@ public final class InFlightRequests {
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
-    private final AtomicBoolean responsesNeedMemory = new AtomicBoolean();
 
     private final AtomicLongArray responseCounts = new AtomicLongArray(600);
 
@@ -57,10 +55,14 @@ public final class InFlightRequests {
 
     private void checkAll() {
         long now = System.nanoTime();
-        boolean dropsSlowReaders = responsesNeedMemory.getAndSet(false);
+        boolean dropsSlowReaders = unreadResponses.takeShortage();
+        boolean endsStalledUploads = memory.takeShortage();
         for (Call call : calls) {
             if (dropsSlowReaders) {
                 call.dropIfSlow(now);
+            }
+            if (endsStalledUploads) {
+                call.endUploadIfStalled(now);
             }
             call.check(now);
         }
@@ -124,11 +126,6 @@ public final class InFlightRequests {
 
     boolean isClosing() {
         return closing;
-    }
-
-    /** Lets the next check drop the responses that clients are reading too slowly. Called when a response cannot get memory. */
-    void evictSlowReaders() {
-        responsesNeedMemory.set(true);
     }
 
     /**

@@ -76,6 +76,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private @Nullable StreamSourceChannel channel;
 
     private boolean done;
+    private boolean complete;
 
     RequestBody(
             HttpServerExchange exchange,
@@ -102,6 +103,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     }
 
     void start() {
+        account.beginBody(this);
         String declaredLength = exchange.getRequestHeaders().getFirst(Headers.CONTENT_LENGTH);
         if (declaredLength != null && (declaredLength.length() > 18 || Long.parseLong(declaredLength) > limit)) {
             tooLarge();
@@ -126,8 +128,23 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         }
     }
 
+    /** Whether the body is charged to the {@link BodyMemory}. */
+    boolean isLarge() {
+        return capacity > BodyMemory.SMALL;
+    }
+
+    /** Frees a body that is still arriving. The request may linger for a long time after its response. */
+    void discardIfIncomplete() {
+        if (!complete) {
+            done = true;
+            bytes = NOTHING;
+            release();
+        }
+    }
+
     void stop() {
         done = true;
+        discardIfIncomplete();
         if (channel != null) {
             channel.suspendReads();
         }
@@ -157,6 +174,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                 if (read < 0) {
                     byte[] body = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
                     bytes = NOTHING;
+                    complete = true;
                     keepReadsResumed();
                     end(() -> outcome.onBody(body));
                     return;
@@ -217,8 +235,6 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                     : Math.min(maxCapacity, Math.max(size + incoming, 2 * bytes.length));
             Response refusal = reserve(newCapacity, hasDeclaredLength ? maxCapacity : size + incoming);
             if (refusal != null) {
-                bytes = NOTHING;
-                release(); // at once, or competing bodies would all be refused
                 end(() -> outcome.onRejected(refusal));
                 return false;
             }

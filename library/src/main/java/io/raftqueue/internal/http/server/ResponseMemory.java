@@ -75,7 +75,6 @@ public final class ResponseMemory {
     private void reserve(long bytes) {
         int after = (int) Math.min(Integer.MAX_VALUE, bytes);
         if (!inFlight.unreadResponses.reserve(reserved, after)) {
-            inFlight.evictSlowReaders();
             throw Problem.OVERLOADED.reject(
                     "too many large responses are in flight on this node, and their clients are slow to "
                             + "read them; nothing was removed: retry, or use another node");

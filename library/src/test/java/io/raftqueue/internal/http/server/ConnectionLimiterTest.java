@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.heap.HeapBudget;
 import java.io.IOException;
@@ -13,6 +14,37 @@ import org.xnio.Xnio;
 import org.xnio.XnioWorker;
 
 class ConnectionLimiterTest {
+    /** In a burst, an I/O thread reads hundreds of new bodies before it closes the connections that they have evicted. */
+    @Test
+    void anEvictedConnectionStaysChargedUntilItIsClosed() throws IOException {
+        XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);
+        var burst = new CompletableFuture<Void>();
+        try {
+            var pipe = worker.createFullDuplexPipeConnection();
+            try (StreamConnection idle = pipe.getLeftSide();
+                    StreamConnection next = pipe.getRightSide()) {
+                var memory = new ConnectionMemory(new HeapBudget(128 << 20));
+                var limiter = new ConnectionLimiter(1, memory);
+                limiter.admit(idle);
+                long each = memory.used();
+                long rest = memory.limitOfOthers() - each;
+                idle.getIoThread().execute(burst::join);
+
+                limiter.admit(next);
+
+                assertThat(memory.used()).isEqualTo(2 * each);
+                assertThat(limiter.accountOf(next).hasRoomFor(rest)).isFalse();
+                assertThat(limiter.accountOf(idle).hasRoomFor(1)).isFalse();
+                burst.complete(null);
+                await().until(() -> memory.used() == each);
+                assertThat(limiter.accountOf(next).hasRoomFor(rest)).isTrue();
+            }
+        } finally {
+            burst.complete(null);
+            worker.shutdown();
+        }
+    }
+
     @Test
     void anEvictedConnectionIsClosedOnItsOwnThread() throws IOException {
         XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +108,49 @@ class RequestBodyTest {
                             .send(request, HttpResponse.BodyHandlers.discarding())
                             .statusCode())
                     .isEqualTo(201);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void stalledUploadYieldsItsMemoryAndSlowUploadKeepsIt() throws IOException {
+        Duration never = Duration.ofHours(1);
+        server.close();
+        server = serve(node, new Limits(Limits.DEFAULT_BODY_BYTES, 500_000, 100, 100, never, never));
+        String upload = request(SEND, "x".repeat(200_000));
+        var sent = new AtomicInteger(100_000);
+        try (var slow = new RawHttp(server.address());
+                var stalled = new RawHttp(server.address())) {
+            slow.write(upload.substring(0, sent.get()));
+            stalled.write(upload.substring(0, sent.get()));
+            until(() -> server.inFlight().usage().heapBytes() > 400_000);
+
+            await().atMost(Duration.ofSeconds(10)).until(() -> {
+                slow.write("x");
+                sent.incrementAndGet();
+                try (var live = new RawHttp(server.address())) {
+                    live.write(upload);
+                    return live.read().status() == 201;
+                }
+            });
+
+            assertThat(stalled.read().status()).isEqualTo(408);
+            slow.write(upload.substring(sent.get()));
+            assertStoredAs(2, slow.read());
+        }
+    }
+
+    @Test
+    void uploadThatTimedOutHoldsNoMemoryWhileItsConnectionLingers() throws IOException {
+        server.close();
+        server = serve(
+                node,
+                new Limits(Limits.DEFAULT_BODY_BYTES, 500_000, 100, 100, Duration.ofMillis(200), Duration.ofHours(1)));
+        try (var stalled = new RawHttp(server.address())) {
+            stalled.write(request(SEND, "x".repeat(200_000)).substring(0, 100_000));
+
+            assertThat(stalled.read().status()).isEqualTo(408);
+            assertThat(server.inFlight().usage().heapBytes()).isLessThan(BodyMemory.SMALL);
         }
     }
 
