@@ -15,6 +15,9 @@ final class CapacityRun {
     /** Longer than the delays, leases, keys, outcomes and ack records of a workload. */
     private static final Duration SKIP = Duration.ofDays(1);
 
+    /** More than the workload's own client opens for all its threads. */
+    private static final int CLIENT_CONNECTIONS = 200;
+
     private final Shape shape;
     private final Cluster cluster;
     private final Violations violations = new Violations();
@@ -126,6 +129,7 @@ final class CapacityRun {
             producer.fillTo(1);
             beforeCrowd = heap.checkGrowth("more messages", small);
         }
+        long connections = cluster.first().connections();
         try (var crowd = new Crowd(cluster.wire)) {
             crowd.arrive(shape);
             if (crowd.isPresent()) {
@@ -137,6 +141,7 @@ final class CapacityRun {
                 server.ask(Probe.Action.COMPACT);
             }
         }
+        cluster.first().awaitConnectionsBelow(connections + CLIENT_CONNECTIONS);
         HeapSample filled = heap.checkGrowth("compacted messages and vanished connections", small)
                 .get(cluster.first());
         heapPerMessage =

@@ -97,6 +97,17 @@ final class Server implements AutoCloseable {
                 .until(() -> ask(Probe.Action.COUNT_REQUESTS).get("requests"), requests -> requests == count);
     }
 
+    long connections() throws IOException {
+        return ask(Probe.Action.COUNT_REQUESTS).get("connections");
+    }
+
+    void awaitConnectionsBelow(long limit) {
+        await("closed connections")
+                .pollInSameThread()
+                .atMost(Duration.ofMinutes(2))
+                .until(this::connections, open -> open < limit);
+    }
+
     long directoryBytes() {
         return SmallDisk.sizeOf(home.resolve(id).toFile());
     }

@@ -1,7 +1,5 @@
 package io.raftqueue.server.capacity;
 
-import static org.awaitility.Awaitility.await;
-
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -9,7 +7,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.server.capacity.Violations.Invariant;
 import io.raftqueue.server.capacity.probe.Probe;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -101,10 +98,7 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
                 crowd.close();
                 cluster.first().awaitRequests(0);
             }));
-            await().pollInSameThread()
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() ->
-                            cluster.first().ask(Probe.Action.COUNT_REQUESTS).get("connections") < WAKE_UPS);
+            cluster.first().awaitConnectionsBelow(WAKE_UPS);
             return work;
         }
     }

@@ -67,6 +67,7 @@ final class ConnectionLimiter {
         // Even without room it is accepted, to be told so or to check health. The next connection can evict it.
         makeRoom();
         open.put(connection, new ClientConnection(memory));
+        memory.onOpened(open.size());
         return true;
     }
 

@@ -13,12 +13,25 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ConnectionMemory {
     private static final ShareRule OF_BUDGET = new ShareRule(2);
 
+    /** The slots of one connection in hash tables and timer queues, such as those of the JDK's selectors. */
+    private static final long TABLE_BYTES = 80;
+
+    /** The tables of fewer connections are negligible. */
+    private static final int TABLE_STEP = 1_024;
+
     private final HeapShare heap;
+    private final HeapShare tables;
     private final AtomicLong ofWaits = new AtomicLong();
     private final AtomicLong ofEvicted = new AtomicLong();
 
     ConnectionMemory(HeapBudget budget) {
         this.heap = budget.share();
+        this.tables = budget.share();
+    }
+
+    /** Charges the tables for the most connections that were ever open, because they never shrink. */
+    synchronized void onOpened(int connections) {
+        tables.add(Math.max(0, TABLE_BYTES * (connections - connections % TABLE_STEP) - tables.used()));
     }
 
     /** Accounts for bytes that are in use. A negative number releases bytes. */
@@ -72,5 +85,6 @@ final class ConnectionMemory {
 
     void close() {
         heap.close();
+        tables.close();
     }
 }

@@ -16,6 +16,20 @@ import org.xnio.XnioWorker;
 class ConnectionLimiterTest {
     /** In a burst, an I/O thread reads hundreds of new bodies before it closes the connections that they have evicted. */
     @Test
+    void theTablesStayChargedForThePeakOfConnectionsUntilTheServerCloses() {
+        var budget = new HeapBudget(128 << 20);
+        long free = budget.free();
+        var memory = new ConnectionMemory(budget);
+
+        memory.onOpened(16_384);
+        memory.onOpened(1);
+        assertThat(free - budget.free()).isBetween(1L << 20, 2L << 20);
+
+        memory.close();
+        assertThat(budget.free()).isEqualTo(free);
+    }
+
+    @Test
     void anEvictedConnectionStaysChargedUntilItIsClosed() throws IOException {
         XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);
         var burst = new CompletableFuture<Void>();
