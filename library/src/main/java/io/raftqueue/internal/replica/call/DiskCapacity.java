@@ -83,6 +83,11 @@ public final class DiskCapacity {
             return usages.diskBytes();
         }
 
+        @Override
+        public long occupied() {
+            return used();
+        }
+
         /** An ack that sends frees the space of its own message, so its targets count as half their size. */
         @Override
         public long room(long held, long pending, boolean drains) {

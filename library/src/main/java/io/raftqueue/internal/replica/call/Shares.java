@@ -55,6 +55,11 @@ final class Shares {
         /** Returns at least what all queues hold. */
         long heldByAll();
 
+        /** Like {@link #heldByAll}, but what several queues share counts once. */
+        default long occupied() {
+            return heldByAll();
+        }
+
         /**
          * Returns how much queues that hold so much may still add.
          *
@@ -153,7 +158,7 @@ final class Shares {
         long all = resource.heldByAll();
         boolean small = isSmall(held + more, all, usages.all().size())
                 || (tenant != null && isSmall(tenant.bytes() + more, held, tenantCount(queue)));
-        return small ? all / OVERDRAFT_DIVISOR : 0;
+        return small ? resource.occupied() / OVERDRAFT_DIVISOR : 0;
     }
 
     private static boolean isSmall(long own, long all, int users) {

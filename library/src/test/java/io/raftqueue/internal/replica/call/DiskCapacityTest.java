@@ -56,6 +56,16 @@ class DiskCapacityTest {
         assertThat(trySend("healthy", null, new byte[1_000])).isTrue();
     }
 
+    @Test
+    void messagesThatSubscribersShareDoNotLetASmallQueueReachTheWatermark() {
+        assertThat(fill("copies", null)).isEqualTo(1_000);
+        capacity.setLogBytes(10L * PAYLOAD.length); // as if a hundred subscribers shared them
+        capacity.refresh(List.of(MEMBER));
+        capacity.onSpace(MEMBER, 10L * PAYLOAD.length);
+
+        assertThat(fill("small", null)).isBetween(1, 9);
+    }
+
     /** Returns the number of messages that were admitted. */
     private int fill(String queue, String tenant) {
         int sent = 0;
