@@ -357,7 +357,7 @@ final class DeliveryRules {
         TrackedMessage message = find(queue, delivery);
         if (message != null) {
             queue.counters.acked++;
-            queue.remove(message, OutcomeKind.DONE, true, runs);
+            queue.acknowledge(message, runs);
             return true;
         }
         return queue.tracked.find(delivery.id()) == null && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
@@ -378,7 +378,7 @@ final class DeliveryRules {
                 return ack(queue, delivery);
             }
             queue.counters.acked++;
-            queue.remove(message, OutcomeKind.DONE, false, runs); // so the latest receipt becomes stale
+            queue.remove(message, OutcomeKind.DONE, runs); // so the latest receipt becomes stale
             return true;
         });
     }
@@ -703,7 +703,7 @@ final class DeliveryRules {
             deadLetter(queue, message, StoredState.EXPIRED);
         } else {
             queue.counters.expired++;
-            queue.remove(message, OutcomeKind.EXPIRED, false, runs);
+            queue.remove(message, OutcomeKind.EXPIRED, runs);
         }
     }
 

@@ -310,7 +310,7 @@ final class QueueData {
         if (!run.isEmpty()) {
             TrackedMessage head = run.get(0);
             for (TrackedMessage message : run) {
-                remove(message, OutcomeKind.TAKEN, false, batch.runs);
+                remove(message, OutcomeKind.TAKEN, batch.runs);
                 returnable.onTaken(message.id, batch.queues.rules().limits().maxOlderReturnable());
                 batch.queues.recentTakes.recordTake(uid, message);
             }
@@ -440,16 +440,22 @@ final class QueueData {
         return false;
     }
 
-    /** Permanently removes the message, by an ack of its latest delivery or for another reason. */
-    void remove(TrackedMessage message, OutcomeKind outcome, boolean acknowledged, ChangeRuns runs) {
+    /** Permanently removes a message that was just found, by an ack of its latest delivery. */
+    void acknowledge(TrackedMessage stored, ChangeRuns runs) {
+        tracked.removeUnchanged(stored);
+        onRemoved(stored, OutcomeKind.DONE, true, runs);
+    }
+
+    /** Permanently removes the message for any other reason. */
+    void remove(TrackedMessage message, OutcomeKind outcome, ChangeRuns runs) {
         tracked.remove(message);
-        onRemoved(message, outcome, acknowledged, runs);
+        onRemoved(message, outcome, false, runs);
     }
 
     /** Permanently removes a message that was not processed, and counts it as purged. */
     void purge(TrackedMessage message, ChangeRuns runs) {
         counters.purged++;
-        remove(message, OutcomeKind.CANCELLED, false, runs);
+        remove(message, OutcomeKind.CANCELLED, runs);
     }
 
     private void onRemoved(TrackedMessage message, OutcomeKind outcome, boolean acknowledged, ChangeRuns runs) {

@@ -340,7 +340,12 @@ final class TrackedMessages {
     }
 
     void remove(TrackedMessage message) {
-        change(message.id, Objects.requireNonNull(find(message.id)), null);
+        removeUnchanged(Objects.requireNonNull(find(message.id)));
+    }
+
+    /** Like {@link #remove}, without a second lookup. Neither the message nor its row may have changed since it was found. */
+    void removeUnchanged(TrackedMessage stored) {
+        change(stored.id, stored, null);
     }
 
     /**
