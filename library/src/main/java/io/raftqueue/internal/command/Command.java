@@ -39,6 +39,7 @@ public sealed interface Command
                 Unsubscribe,
                 LimitOutcomes,
                 ForgetRecords,
+                MergeBuckets,
                 Rewrite,
                 ShortenDelays,
                 ExtendExpiry,

@@ -71,7 +71,8 @@ public enum CommandTag {
     LIMIT_OUTCOMES(50, 9, (queue, in, bodies) -> new LimitOutcomes(queue, in.getNumber("bytes for outcomes"))),
     STORE_PROGRESS(51, 10, StoreProgress::read),
     CANCEL_MESSAGE(52, 10, (queue, in, bodies) -> new CancelMessage(queue, in.getNumber("id"))),
-    FORGET_RECORDS(53, 10, ForgetRecords::read);
+    FORGET_RECORDS(53, 10, ForgetRecords::read),
+    MERGE_BUCKETS(54, 10, (queue, in, bodies) -> new MergeBuckets(queue));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -86,4 +86,6 @@ public interface CommandVisitor<C> {
     Result visit(LimitOutcomes command, C context);
 
     Result visit(ForgetRecords command, C context);
+
+    Result visit(MergeBuckets command, C context);
 }

@@ -59,8 +59,8 @@ public enum Feature {
     SOURCES(CommandCodec.LEVEL_10),
     /** A leased message can have progress, and can be cancelled. A client decodes the results that say so. */
     LONG_JOBS(CommandCodec.LEVEL_10),
-    /** The leader can evict the records that make retries safe, to keep them within the heap. */
-    FORGETTING_RECORDS(CommandCodec.LEVEL_10),
+    /** The leader can free heap by evicting the records that make retries safe, and by merging the buckets of backlogs. */
+    RECLAIMING_HEAP(CommandCodec.LEVEL_10),
 
     /** Every member sends the entries of each tenant of an SQS batch as a command of their own. */
     SQS_BATCHES_BY_TENANT(CommandCodec.LEVEL_10),

@@ -6,6 +6,7 @@ package io.raftqueue.internal.command;
  * @param trackedMessages the number of messages that have a row on the heap
  * @param progressValues how many of them have progress
  * @param messageHeap the heap bytes of its messages, groups, names, tenants, labels and subscriptions
+ * @param expiryHeap the part of {@code messageHeap} that the expiry times of its untracked messages take
  * @param keyHeap the heap bytes of its idempotency keys
  * @param outcomeHeap the heap bytes of its outcomes
  * @param disk the approximate log bytes of its messages, dead letters, error texts and results. A message that the
@@ -17,13 +18,14 @@ public record QueueUsage(
         int trackedMessages,
         int progressValues,
         long messageHeap,
+        long expiryHeap,
         long keyHeap,
         long outcomeHeap,
         long disk,
         long resultDisk,
         long noteDisk) {
     /** Of a queue that does not exist. */
-    public static final QueueUsage NONE = new QueueUsage(0, 0, 0, 0, 0, 0, 0, 0);
+    public static final QueueUsage NONE = new QueueUsage(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     /** Adds room for the pages that exist twice while a snapshot is written. */
     public static long withSnapshotAllowance(long heapBytes) {

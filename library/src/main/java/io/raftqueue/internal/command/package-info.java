@@ -10,8 +10,8 @@
  *     encoding. {@code ClientCommand} adds a client's sequence number to any of them.
  * <li>{@code Redrive}, {@code StartRedrive}, {@code CancelRedrive}, {@code ExtendExpiry} and {@code PurgeTenant}: changes of
  *     many messages.
- *     {@code RedriveStep}, {@code MoveDeadLetters}, {@code ShortenDelays}, {@code ForgetRecords} and {@code Rewrite}:
- *     what only the leader proposes.
+ *     {@code RedriveStep}, {@code MoveDeadLetters}, {@code ShortenDelays}, {@code ForgetRecords}, {@code MergeBuckets}
+ *     and {@code Rewrite}: what only the leader proposes.
  * <li>{@code AckWithResults} adds results to an ack, and {@code LimitOutcomes} bounds the heap of outcomes. An
  *     {@code OutcomeLookup} finds a {@code StoredOutcome} of some {@code OutcomeKind}.
  * <li>{@code CommandTag}: the number and format level of each command; {@code CommandVisitor}: dispatch by its type.

@@ -67,6 +67,11 @@ public record MemoryLimits(long heap) {
         return heap / 128;
     }
 
+    /** What the exact sizes of plain messages, and likewise their expiry times, may take however full the heap is. */
+    public long plainMessageDetails() {
+        return heap / 128;
+    }
+
     /** The log's index, which is part of the state's account. Near this limit, the longest queues refuse all sends. */
     public long logIndex() {
         return heap / 4;

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * {@link BacklogBucket} until there are too many; then adjacent buckets are merged as long as a pair holds at most
  * 1/{@link #BYTE_SHARE} of the waiting bytes. A queue with a byte limit may have up to {@link #MAX_EXACT_BUCKETS}
  * proportionally smaller buckets, as far as {@link BucketBudget} allows. Among thousands of queues with a backlog it
- * allows fewer than {@link #MAX_BUCKETS}, and the errors below are proportionally larger.
+ * allows fewer than {@link #MAX_BUCKETS}, and the errors below are proportionally larger. The same holds after a nearly full
+ * heap has made the leader {@linkplain #mergeBelow(int) merge} them.
  *
  * <p>Totals over whole buckets are exact. Takes split only the first bucket, where each message counts as the bucket's
  * average. The error of {@link #bytes} is therefore less than one merged bucket: at most 1/{@link #BYTE_SHARE} of the
@@ -101,6 +102,10 @@ final class Backlog {
         return (long) BucketBudget.BUCKET_BYTES * buckets.size();
     }
 
+    int buckets() {
+        return buckets.size();
+    }
+
     long messages() {
         return messages;
     }
@@ -131,10 +136,7 @@ final class Backlog {
             long limit = budget.limitFor(chargedBuckets, hasByteLimit);
             long spare = limit == MAX_BUCKETS ? budget.spareFor(chargedBuckets) : 0;
             if (buckets.size() >= limit + Math.min(spare, BUCKETS_PER_LARGE * large)) {
-                merge(
-                        totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
-                        messages / (limit * MESSAGE_SHARE / MAX_BUCKETS),
-                        BUCKETS_PER_LARGE * large <= spare);
+                mergeBelow(limit, BUCKETS_PER_LARGE * large <= spare);
             }
             var bucket = new BacklogBucket(1, size, sentAtMillis);
             bucket.metadataBytes = metadataSize;
@@ -144,6 +146,20 @@ final class Backlog {
         messages++;
         newestSentAt = sentAtMillis;
         updateBudget();
+    }
+
+    /** Merges buckets, those of large messages too, until fewer than {@code limit} remain. Not used at level 1. */
+    void mergeBelow(int limit) {
+        search = null;
+        mergeBelow(limit, false);
+        updateBudget();
+    }
+
+    private void mergeBelow(long limit, boolean keepsLarge) {
+        merge(
+                totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
+                messages / (limit * MESSAGE_SHARE / MAX_BUCKETS),
+                keepsLarge);
     }
 
     /** Adds a bucket to the totals, or removes it. */

@@ -16,13 +16,16 @@ final class BucketBudget {
     /** With many queues, the number of buckets from which each queue is limited to {@link #CROWDED_ALLOWANCE}. */
     private static final int CROWDED_BUCKETS = 2 * Backlog.MAX_EXACT_BUCKETS;
 
-    private static final int CROWDED_ALLOWANCE = 32;
+    static final int CROWDED_ALLOWANCE = 32;
 
     /** Whether there are more queues than before level 8, whose base allowances would fill the heap. */
     boolean manyQueues;
 
     /** The buckets of all backlogs. */
     private long all;
+
+    /** Those beyond {@link #CROWDED_ALLOWANCE} in each backlog. */
+    private long mergeable;
 
     /** False before level 6. */
     private boolean shared;
@@ -46,10 +49,16 @@ final class BucketBudget {
         return total;
     }
 
+    /** Returns the heap bytes that merging buckets can free at least. */
+    long mergeableBytes() {
+        return BUCKET_BYTES * mergeable;
+    }
+
     /** Adjusts the counts after the number of buckets in a backlog has changed. */
     void adjust(int before, int after) {
         total += beyondAllowance(after) - beyondAllowance(before);
         all += after - before;
+        mergeable += Math.max(0, after - CROWDED_ALLOWANCE) - Math.max(0, before - CROWDED_ALLOWANCE);
     }
 
     private static int beyondAllowance(int buckets) {

@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
@@ -154,6 +155,12 @@ final class CommandRules implements CommandVisitor<BatchContext> {
     public Result visit(ForgetRecords command, BatchContext batch) {
         batch.queues.settled.forget(command.acks());
         batch.sends.recent.forget(command.sends());
+        return new Result.Done();
+    }
+
+    @Override
+    public Result visit(MergeBuckets command, BatchContext batch) {
+        batch.queues.mergeBuckets();
         return new Result.Done();
     }
 

@@ -137,6 +137,20 @@ final class MessageIdRange {
         return holes.heapBytes() + backlog.heapBytes() + expiries.heapBytes();
     }
 
+    /** Returns the part of {@link #heapBytes} that expiry times take. */
+    long expiryHeapBytes() {
+        return expiries.heapBytes();
+    }
+
+    int buckets() {
+        return backlog.buckets();
+    }
+
+    /** See {@link Backlog#mergeBelow}. */
+    void mergeBuckets(int limit) {
+        backlog.mergeBelow(limit);
+    }
+
     /** Returns the number of messages with consecutive ids at the head. */
     long consecutiveAtHead() {
         return holes.isEmpty() ? backlog.messages() : holes.first() - firstId;

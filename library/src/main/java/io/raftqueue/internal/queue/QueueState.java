@@ -335,6 +335,11 @@ public final class QueueState {
         return queues.sends().recent.isEmpty() ? 0 : queues.sends().recent.heapBytes();
     }
 
+    /** Returns the heap bytes that repeating {@code MergeBuckets} would free at least. */
+    public long mergeableBucketBytes() {
+        return queues.bucketBudget.mergeableBytes();
+    }
+
     /** Whether this message is tracked and has no progress yet. */
     public boolean lacksProgress(String queue, long id) {
         QueueData data = queues.find(queue);

@@ -191,6 +191,7 @@ final class Queues {
                 queue.tracked.size(),
                 queue.tracked.progressValues(),
                 queue.indexedBytes,
+                queue.range().expiryHeapBytes(),
                 sends.keys.heapBytes(queue),
                 outcomes == null ? 0 : outcomes.indexedBytes,
                 queue.logBytes() + results,
@@ -358,6 +359,21 @@ final class Queues {
         indexedBytes += bytes - queue.indexedBytes;
         queue.indexedBytes = bytes;
         onUsageChanged(queue.name());
+    }
+
+    /** Applies {@code MergeBuckets} to the backlogs that have more than half as many buckets as the one with the most. */
+    void mergeBuckets() {
+        int most = byName.values().stream()
+                .mapToInt(queue -> queue.range().buckets())
+                .max()
+                .orElse(0);
+        int limit = Math.max(BucketBudget.CROWDED_ALLOWANCE, most / 2);
+        for (QueueData queue : byName.values()) {
+            if (queue.range().buckets() > limit) {
+                queue.range().mergeBuckets(limit);
+                touched.add(queue);
+            }
+        }
     }
 
     private void onCountChanged() {

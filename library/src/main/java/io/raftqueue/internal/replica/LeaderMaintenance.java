@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand.PassTime;
-import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ final class LeaderMaintenance {
     private final ClusterWallClock wallClock;
     private final OwnCommand expiring;
     private final HeapCapacity heap;
-    private final OwnCommand forgetting;
+    private final OwnCommand reclaiming;
     private final LogCleaner cleaner;
     private final DeadLetterMover deadLetters;
     private final RedriveDriver redrives;
@@ -40,7 +40,7 @@ final class LeaderMaintenance {
             ClusterWallClock wallClock,
             OwnCommand expiring,
             HeapCapacity heap,
-            OwnCommand forgetting,
+            OwnCommand reclaiming,
             LogCleaner cleaner,
             DeadLetterMover deadLetters,
             RedriveDriver redrives) {
@@ -48,7 +48,7 @@ final class LeaderMaintenance {
         this.wallClock = wallClock;
         this.expiring = expiring;
         this.heap = heap;
-        this.forgetting = forgetting;
+        this.reclaiming = reclaiming;
         this.cleaner = cleaner;
         this.deadLetters = deadLetters;
         this.redrives = redrives;
@@ -79,9 +79,9 @@ final class LeaderMaintenance {
                 expiring.submit(new PassTime(queue), now);
             }
         }
-        ForgetRecords excess = forgetting.isDone() ? heap.recordsToForget() : null;
-        if (excess != null) {
-            forgetting.submit(excess, now);
+        Command reclaim = reclaiming.isDone() ? heap.reclaimingCommand() : null;
+        if (reclaim != null) {
+            reclaiming.submit(reclaim, now);
         }
         deadLetters.tick(now);
         redrives.tick(now);

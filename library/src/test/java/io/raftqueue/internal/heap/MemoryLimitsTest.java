@@ -24,6 +24,7 @@ class MemoryLimitsTest {
             "stateWithReserve",
             "leaseReserve",
             "retryRecords",
+            "plainMessageDetails",
             "logIndex",
             "fetchedMessages",
             "unstoredLogIndex",

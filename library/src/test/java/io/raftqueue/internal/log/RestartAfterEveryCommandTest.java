@@ -15,6 +15,7 @@ import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.PurgeTenant;
@@ -336,7 +337,7 @@ class RestartAfterEveryCommandTest {
                             ? new SendingCommand.Cancel(queue, "n" + random.nextInt(2))
                             : random.nextBoolean()
                                     ? new CancelMessage(queue, anyId(queue))
-                                    : new ForgetRecords(queue, 2, 1);
+                                    : random.nextBoolean() ? new ForgetRecords(queue, 2, 1) : new MergeBuckets(queue);
                 case 49, 50 ->
                     new Command.Configure(
                             queue,

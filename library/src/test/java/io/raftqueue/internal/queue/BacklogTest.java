@@ -6,13 +6,17 @@ import static org.assertj.core.api.Assertions.within;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.command.Setting;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -189,6 +193,50 @@ class BacklogTest {
             takes++;
         }
         assertThat(takes).as("takes for 20,000 messages, 200 MB").isLessThan(5_000);
+    }
+
+    @Test
+    void mergingBeginsWithTheMostBucketsAndKeepsTheTotals() {
+        var state = new QueueState();
+        var random = new Random(11);
+        Map.of("long", 5_000, "medium", 1_000, "short", 32).forEach((queue, count) -> {
+            apply(state, new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)));
+            apply(
+                    state,
+                    new Command.SendAll(
+                            queue,
+                            Stream.generate(() -> message(random.nextInt(100), 1))
+                                    .limit(count)
+                                    .toList()));
+        });
+        long bytes = state.stats("long").bytes();
+        QueueUsage ofLong = state.usage("long");
+        QueueUsage ofMedium = state.usage("medium");
+        QueueUsage ofShort = state.usage("short");
+        assertThat(state.mergeableBucketBytes()).isEqualTo((6_000L - 2 * 32) * BucketBudget.BUCKET_BYTES);
+
+        apply(state, new MergeBuckets("any"));
+
+        assertThat(state.usage("long").messageHeap()).isLessThan(ofLong.messageHeap() / 2);
+        assertThat(state.usage("medium")).isEqualTo(ofMedium);
+        QueueState restored = QueueState.restore(state.snapshot());
+        assertThat(restored.mergeableBucketBytes()).isEqualTo(state.mergeableBucketBytes());
+
+        for (int i = 0; i < 7; i++) {
+            apply(state, new MergeBuckets("any"));
+            apply(restored, new MergeBuckets("any"));
+        }
+
+        assertThat(state.mergeableBucketBytes()).isZero();
+        assertThat(restored.hash()).isEqualTo(state.hash());
+        assertThat(state.usage("short")).isEqualTo(ofShort);
+        assertThat(state.stats("long").depth()).isEqualTo(5_000);
+        assertThat(state.stats("long").bytes()).isEqualTo(bytes);
+    }
+
+    private static void apply(QueueState state, Command command) {
+        long next = state.appliedIndex() + 1;
+        state.apply(next, next, new CommandBatch(new UUID(0, 1), 1, next, List.of(command)), Changes.NONE);
     }
 
     private static MessageBody message(int size, long sentAt) {

@@ -21,6 +21,7 @@ import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.PurgeTenant;
 import io.raftqueue.internal.command.Redrive;
@@ -258,6 +259,7 @@ class CommandWorkTest {
                     q.node.apply(new DeliveryCommand.Ack("q", q.uid, q.leased()));
                     return new ForgetRecords("q", q.size, 0);
                 }),
+                one("merge buckets", q -> new MergeBuckets("q")),
                 one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
                 one("release", q -> q.nack(q.leased(), NackType.RELEASE)),
                 one("reject", q -> q.nack(q.leased(), NackType.REJECT)),

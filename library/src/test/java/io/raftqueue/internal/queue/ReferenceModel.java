@@ -13,6 +13,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MoveDeadLetters;
 import io.raftqueue.internal.command.OutcomeKind;
@@ -535,6 +536,8 @@ final class ReferenceModel {
             return ackWithResults(queue, with);
         } else if (command instanceof ForgetRecords forget) {
             recentSends.keySet().stream().limit(forget.sends()).toList().forEach(recentSends::remove);
+            return new Result.Done();
+        } else if (command instanceof MergeBuckets) {
             return new Result.Done();
         } else if (command instanceof LimitOutcomes limit) {
             outcomeLimits.put(proposer, limit.bytes());

@@ -17,6 +17,7 @@ import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.GoldenCommandsTest;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.Mutations;
@@ -833,7 +834,11 @@ class StateModelTest {
                 case 8 -> new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), 500);
                 // The model does not know which acks have a record, or the order of the sends of one millisecond.
                 case 9 ->
-                    random.nextInt(4) > 0 ? rewrite(queue) : new ForgetRecords(queue, 0, ForgetRecords.MAX_RECORDS);
+                    switch (random.nextInt(8)) {
+                        case 0 -> new ForgetRecords(queue, 0, ForgetRecords.MAX_RECORDS);
+                        case 1 -> new MergeBuckets(queue);
+                        default -> rewrite(queue);
+                    };
                 default ->
                     new StoreProgress(queue, uid(queue), deliveries(queue).get(0), plain());
             };

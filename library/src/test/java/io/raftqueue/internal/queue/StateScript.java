@@ -15,6 +15,7 @@ import io.raftqueue.internal.command.EncodedBatches;
 import io.raftqueue.internal.command.ExtendExpiry;
 import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.command.OutcomeLookup;
@@ -395,6 +396,7 @@ final class StateScript implements Changes {
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "results" -> withResults(List.of(words[1].split(",")), command(line.split(" +", 3)[2]));
             case "forget" -> new ForgetRecords(queue, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+            case "merge" -> new MergeBuckets(queue);
             case "limit" -> new LimitOutcomes(queue, Long.parseLong(words[2]));
             case "client" ->
                 new ClientCommand(

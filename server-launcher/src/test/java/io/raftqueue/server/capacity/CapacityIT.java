@@ -162,6 +162,13 @@ class CapacityIT {
         assertKeepsInvariants("STRICT_QUEUES=1 QUEUES=4 PRIORITIZED=2 CONSUMED=50 MAX_COPIES=400000");
     }
 
+    /** Plain sends are not refused, so their exact sizes have to yield. */
+    @Test
+    @Tag("slow")
+    void plainMessagesWaitInQueuesWithExactSizesInAFullHeap() throws Exception {
+        assertKeepsInvariants("BALLAST=66 STRICT_QUEUES=1 QUEUES=4 MAX_COPIES=250000");
+    }
+
     @Test
     @Tag("slow")
     void messagesOfAllKindsFillTheHeapWithoutBallast() throws Exception {

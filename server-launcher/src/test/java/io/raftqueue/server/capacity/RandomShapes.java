@@ -81,7 +81,11 @@ final class RandomShapes {
     /** Within the bound of work, only small tracked messages can fill what the ballast leaves. */
     private void aimAtHeap() {
         values.put(Setup.BALLAST, shape.get(Setup.HEAP_MB) == 128 ? between(66, 67) : 68);
-        values.put(anyOf(new MessageOption[] {MessageOption.KEYED, MessageOption.NAMED, MessageOption.DELAYED}), 1);
+        MessageOption tracked =
+                anyOf(new MessageOption[] {MessageOption.KEYED, MessageOption.NAMED, MessageOption.DELAYED});
+        if (!oneIn(4)) { // otherwise, plain messages arrive in a full heap
+            values.put(tracked, 1);
+        }
         Map.of(
                         Size.MESSAGE_BYTES,
                         200,

@@ -11,6 +11,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ForgetRecords;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
@@ -153,7 +154,7 @@ public final class HeapCapacity implements AutoCloseable {
         state.add(charged(usage.ofQueues() + usage.shared()) + usage.fixed() + logIndexBytes - state.used());
         outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
         shares.onMeasured();
-        largestPlainSend = isIndexPlentiful() ? largestBatch() : 0;
+        largestPlainSend = isIndexPlentiful() && !limitsExpiryTimes() ? largestBatch() : 0;
     }
 
     /** Whether no queue would be refused a {@linkplain Growth#isPlainSend plain send} of this size. */
@@ -173,16 +174,29 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /**
-     * Returns the command that relieves an overdrawn heap of the records that make retries safe, or null. Nothing else bounds
-     * them by the heap, because the acks and plain sends that add them are never refused.
+     * Returns the command that frees part of a nearly full heap, or null. Nothing else bounds the exact sizes of backlogs and
+     * the records that make retries safe by the heap, because the plain sends and acks that add them are not refused.
      */
-    public @Nullable ForgetRecords recordsToForget() {
+    public @Nullable Command reclaimingCommand() {
         QueueState now = usages.state();
+        if (!Feature.RECLAIMING_HEAP.isIn(now.level())) {
+            return null;
+        }
+        return isNearlyFull() && charged(now.mergeableBucketBytes()) > limits.plainMessageDetails()
+                ? new MergeBuckets("any")
+                : recordsToForget(now);
+    }
+
+    private boolean isNearlyFull() {
+        return state.used() > limitBelow(unpromisedCeiling(), true);
+    }
+
+    private @Nullable ForgetRecords recordsToForget(QueueState now) {
         long acks = now.ackRecordBytes();
         long sends = now.sendRecordBytes();
         long excess = Math.min(
                 state.used() - limits.stateWithReserve(), charged(Math.max(acks, sends) - limits.retryRecords()));
-        if (excess <= 0 || !Feature.FORGETTING_RECORDS.isIn(now.level())) {
+        if (excess <= 0) {
             return null;
         }
         int count = (int) Math.min(ForgetRecords.MAX_RECORDS, MIN_FORGOTTEN_RECORDS + excess / RECORD_BYTES);
@@ -402,7 +416,32 @@ public final class HeapCapacity implements AutoCloseable {
                             + " the application's own memory, or give it more heap");
         }
         OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
-        return ofCreation != null ? ofCreation : indexRejection(growth.disk);
+        OverloadedException ofExpiries = ofCreation != null ? ofCreation : expiryRejection(growth.disk, drains);
+        return ofExpiries != null ? ofExpiries : indexRejection(growth.disk);
+    }
+
+    /** A queue with a {@code timeToLive} keeps about a hundred expiry times for its untracked messages, which cannot be merged. */
+    private boolean limitsExpiryTimes() {
+        return charged(usages.expiryHeap()) > limits.plainMessageDetails() && isNearlyFull();
+    }
+
+    /** Judges the expiry times alone, so that a queue which is full of other things still accepts plain messages. */
+    private @Nullable OverloadedException expiryRejection(Demand disk, boolean drains) {
+        if (drains || !limitsExpiryTimes()) {
+            return null;
+        }
+        for (String queue : disk.queues) {
+            long held = charged(usages.of(queue).expiryHeap());
+            if (held > 0 && roomOfQueues(held, shares.pending(), true) == 0) {
+                return new OverloadedException(
+                        ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
+                        "not stored: queue " + queue + " has used up its share of " + heapName()
+                                + ": the expiry times of its waiting messages take " + ByteText.of(held)
+                                + describeOthers(new Shares.Holding(new Shares.User(queue, null), 0, held))
+                                + ". Consume or purge its messages, or give all nodes more heap");
+            }
+        }
+        return null;
     }
 
     /** The first progress of a message widens its row. A queue that is full for sends may have it for only a few jobs. */
@@ -538,7 +577,8 @@ public final class HeapCapacity implements AutoCloseable {
 
     private String describeOthers(Shares.Holding refused) {
         return shares.describeLarger(refused) + ", and all queues take " + ByteText.of(state.used() + shares.pending())
-                + " of " + ByteText.of(limits.heap());
+                + " of " + ByteText.of(limits.heap()) + ", of which they may fill "
+                + ByteText.of(limits.stateWithReserve());
     }
 
     /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */

@@ -32,6 +32,7 @@ public final class QueueUsages {
 
     private volatile long diskBytes;
     private volatile long promisedHeap;
+    private long expiryHeap;
 
     private int describedCount;
     private String commonestNames = "";
@@ -55,6 +56,7 @@ public final class QueueUsages {
         QueueUsage now = state().usage(queue);
         QueueUsage before = now == null ? byQueue.remove(queue) : byQueue.put(queue, now);
         diskBytes += (now == null ? 0 : now.disk()) - (before == null ? 0 : before.disk());
+        expiryHeap += (now == null ? 0 : now.expiryHeap()) - (before == null ? 0 : before.expiryHeap());
         promisedHeap += promisedTo(now) - promisedTo(before);
     }
 
@@ -68,6 +70,11 @@ public final class QueueUsages {
     /** Returns the heap that the queues can still take with their first plain message and lease, which are never refused. */
     long promisedHeap() {
         return promisedHeap;
+    }
+
+    /** Returns the sum of {@link QueueUsage#expiryHeap}. Only for the Raft thread. */
+    long expiryHeap() {
+        return expiryHeap;
     }
 
     public QueueUsage of(String queue) {

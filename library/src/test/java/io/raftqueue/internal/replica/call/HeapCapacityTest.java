@@ -457,6 +457,77 @@ class HeapCapacityTest {
     }
 
     @Test
+    void exactSizesOfPlainMessagesYieldToOtherQueuesOnlyInANearlyFullHeap() {
+        apply(new Command.Configure("healthy", 0, 0));
+        apply(new Command.Configure("limited", Map.of(Setting.MAX_BYTES, 1L << 40)));
+        Command plain = new Command.SendAll("limited", Collections.nCopies(1_000, PLAIN));
+        apply(plain);
+        fillWithDelayed("q");
+        assertThat(reclaimHeap()).isZero();
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(rejection(plain)).isNull();
+            apply(plain);
+            reclaimHeap();
+        }
+
+        assertUnharmed("healthy");
+        assertThat(state.stats("limited").depth()).isEqualTo(11_000);
+    }
+
+    /** Does what the leader does, and returns the number of commands. */
+    private int reclaimHeap() {
+        for (int commands = 0; ; commands++) {
+            capacity.refresh();
+            Command command = capacity.reclaimingCommand();
+            if (command == null) {
+                return commands;
+            }
+            assertThat(commands).as("commands without reaching the goal").isLessThan(20);
+            apply(command);
+        }
+    }
+
+    @Test
+    void expiryTimesOfManyQueuesStopTheirSendsBeforeThoseOfOthers() {
+        apply(new Command.Configure("healthy", 0, 0));
+        List<String> queues = IntStream.range(0, 40).mapToObj(n -> "q" + n).toList();
+        queues.forEach(queue -> apply(new Command.Configure(queue, Map.of(Setting.TIME_TO_LIVE, 100_000L))));
+        List<RaftQueueException> refusals = new ArrayList<>();
+        for (; time < 99_000; time += 1_001) {
+            for (String queue : queues) {
+                Command send = new Command.Send(queue, PLAIN);
+                RaftQueueException refusal = rejection(send);
+                if (refusal == null) {
+                    apply(send);
+                } else {
+                    assertThat(capacity.admitsPlainSend(1)).isFalse();
+                    refusals.add(refusal);
+                }
+            }
+            reclaimHeap();
+        }
+
+        assertThat(capacity.used()).isBetween(600_000L / 2, 600_000L / 16 * 11);
+        assertThat(refusals.get(0)).hasMessageContaining("the expiry times of its waiting messages");
+        assertThat(rejection(keyed("healthy", 0))).isNull();
+        apply(new Command.Take("q0", 100));
+        assertThat(rejection(new Command.Send("q0", PLAIN))).isNull();
+    }
+
+    @Test
+    void aQueueThatIsFullOfKeysStillAcceptsPlainMessagesThatExpire() {
+        apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 100_000L)));
+        apply(new Command.Send("q", PLAIN));
+        for (int key = 0; capacity.used() <= 600_000 / 8 * 5; key++) {
+            apply(keyed("q", key));
+            capacity.refresh();
+        }
+
+        assertThat(rejection(new Command.Send("q", PLAIN))).isNull();
+    }
+
+    @Test
     void eachFurtherOutageLeavesRoomToo() {
         List.of("r", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
         failUntilRejected("q", NackType.REJECT);
