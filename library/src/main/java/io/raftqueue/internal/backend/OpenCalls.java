@@ -22,8 +22,11 @@ import java.util.function.Supplier;
  * heap. Each call times out at its deadline, even if the Raft thread is blocked. Thread-safe.
  */
 public final class OpenCalls {
-    /** The maximum number of queued calls. */
+    /** The number of queued calls from which sends are rejected. */
     public static final int MAX_WAITING = 100_000;
+
+    /** The calls that add nothing to the heap, such as acks and takes, may exceed both limits by this part. */
+    private static final int RESERVE_DIVISOR = 8;
 
     static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
     private static final long ONE_CALL = 1L << 40;
@@ -76,7 +79,7 @@ public final class OpenCalls {
         long all = waiting.addAndGet(ONE_CALL + call.size);
         long calls = all / ONE_CALL;
         long bytes = all % ONE_CALL;
-        if (calls > MAX_WAITING || bytes > MAX_WAITING_BYTES) {
+        if (calls > limitFor(call, MAX_WAITING) || bytes > limitFor(call, MAX_WAITING_BYTES)) {
             release(call);
             call.caller.completeExceptionally(new OverloadedException("not applied: " + calls + " requests with "
                     + bytes + " bytes already wait on node " + node + "; retry later"));
@@ -85,6 +88,11 @@ public final class OpenCalls {
         call.admittedBy(this);
         list(call);
         return true;
+    }
+
+    /** Queues must drain while sends fill the limit. */
+    private static long limitFor(OpenCall<?> call, long limit) {
+        return call.heap > 0 ? limit : limit + limit / RESERVE_DIVISOR;
     }
 
     void list(OpenCall<?> call) {

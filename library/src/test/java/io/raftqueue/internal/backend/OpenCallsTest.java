@@ -34,6 +34,10 @@ class OpenCallsTest {
         return new OpenCall<>(new CompletableFuture<>(), lateResults::add, bytes, true, DEADLINE, 0);
     }
 
+    private OpenCall<String> send(int bytes) {
+        return new OpenCall<>(new CompletableFuture<>(), lateResults::add, bytes, bytes, true, DEADLINE, 0);
+    }
+
     private static Throwable failure(OpenCall<?> call) {
         return call.caller.handle((value, failure) -> failure).join();
     }
@@ -108,6 +112,24 @@ class OpenCallsTest {
         OpenCall<String> call = entered(new OpenCall<>(caller, lateResults::add, 0, true, DEADLINE, 0));
         call.reject(new OverloadedException("not applied"));
         assertThat(failure(call)).isInstanceOf(OverloadedException.class);
+    }
+
+    @Test
+    void sendsLeaveRoomForTheCallsThatDrainAQueue() {
+        for (int i = 0; i < OpenCalls.MAX_WAITING; i++) {
+            entered(send(1));
+        }
+
+        assertThat(calls.admit(send(1))).isFalse();
+        assertThat(calls.admit(large(30))).isTrue();
+    }
+
+    @Test
+    void largeSendsLeaveRoomForTheCallsThatDrainAQueue() {
+        entered(send((int) OpenCalls.MAX_WAITING_BYTES));
+
+        assertThat(calls.admit(send(1))).isFalse();
+        assertThat(calls.admit(large(30))).isTrue();
     }
 
     @Test

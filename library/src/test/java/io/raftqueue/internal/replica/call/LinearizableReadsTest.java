@@ -114,7 +114,7 @@ class LinearizableReadsTest {
             reads.pump();
         }
         List<CompletableFuture<Void>> waiting = new ArrayList<>();
-        for (int i = 0; i < OpenCalls.MAX_WAITING; i++) {
+        for (int i = 0; i < OpenCalls.MAX_WAITING / 8 * 9; i++) {
             waiting.add(read());
         }
         assertThat(failure(read())).isInstanceOf(OverloadedException.class);
