@@ -2,15 +2,19 @@ package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Selection;
 import io.raftqueue.internal.command.StoredMessage;
@@ -30,6 +34,8 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +129,47 @@ class ClientLookupsTest {
         byte[] response = post(new ClientRequest.Apply(batch, 0, 0)).body();
 
         assertThat(ProtocolResponse.decode(response).bodies().size()).isEqualTo(50 + 50 + 1 + 1);
+    }
+
+    @Test
+    void leasesBeyondTheLimitOfAResponseAreReleasedWhateverTheAverageSize() throws IOException {
+        List<Command> leases = queuesWithALargeHead().stream()
+                .<Command>map(queue -> new DeliveryCommand.Lease(queue, 1, 0, 60_000, 1, null))
+                .toList();
+
+        var batch = new CommandBatch(CommandCodec.level(leases), new UUID(0, 7), 0, 1, leases);
+        ProtocolResponse response =
+                ProtocolResponse.decode(post(new ClientRequest.Apply(batch, 0, 0)).body());
+
+        assertThat(response.bodies().size()).isEqualTo(9);
+        assertThat(response.queues().values().stream()
+                        .mapToLong(stats -> stats.deliveries().leased())
+                        .sum())
+                .isEqualTo(9);
+    }
+
+    @Test
+    void aClientRepeatsTheLeasesThatDidNotFitIntoAResponse() {
+        List<String> queues = queuesWithALargeHead();
+        try (var client = RaftQueueClient.builder().to(http.address()).open()) {
+            List<CompletableFuture<Delivery<byte[]>>> leases = queues.stream()
+                    .map(queue -> client.queue(queue, PayloadCodec.bytes()).leaseAsync(Duration.ZERO))
+                    .toList();
+
+            assertThat(leases).map(CompletableFuture::join).allSatisfy(delivery -> {
+                assertThat(delivery.id()).isEqualTo(1);
+                assertThat(delivery.deliveryCount()).isEqualTo(1);
+            });
+        }
+    }
+
+    private List<String> queuesWithALargeHead() {
+        List<String> queues = IntStream.range(0, 30).mapToObj(i -> "s" + i).toList();
+        RaftQueue<byte[]> topic = node.queue("topic", PayloadCodec.bytes());
+        queues.forEach(queue -> topic.addSubscription(Subscription.of(queue)));
+        topic.send(new byte[1_000_000]);
+        topic.sendAll(Collections.nCopies(200, new byte[100]));
+        return queues;
     }
 
     private void sendLarge() {

@@ -10,7 +10,7 @@ import io.raftqueue.internal.remote.CommandChecks;
  */
 final class FetchAllowance {
     /** As much as one fetch may return in payloads and headers. */
-    private static final long MAX_BYTES = 2 * CommandChecks.MAX_FETCH_BYTES;
+    static final long MAX_BYTES = 2 * CommandChecks.MAX_FETCH_BYTES;
 
     private final QueueBackend backend;
     private long bytes;

@@ -18,6 +18,7 @@ final class FetchedBodies {
     private final List<CompletableFuture<Result>> releases = new ArrayList<>();
     private final QueueBackend backend;
     private final boolean blocking;
+    private long bytes;
 
     /** @param blocking whether it may read from disk */
     FetchedBodies(QueueBackend backend, boolean blocking) {
@@ -26,7 +27,8 @@ final class FetchedBodies {
     }
 
     /**
-     * Reads the bodies of a result. Leased messages beyond the limit in bytes are released instead.
+     * Reads the bodies of a result. Leased messages beyond the limit of the result or of the response are released
+     * instead. The {@link FetchAllowance} cannot prevent that, because it knows only the average size of the messages.
      *
      * @return the result for the client, or null if that requires blocking
      */
@@ -43,7 +45,10 @@ final class FetchedBodies {
                 }
             } else if (parts.get(i) instanceof Result.Leased leased) {
                 for (int n = 0; n < leased.count(); n++) {
-                    if (tally.isFull()) {
+                    if (tally.isFull() || bytes > FetchAllowance.MAX_BYTES) {
+                        if (!blocking) {
+                            return null;
+                        }
                         backend.headerSizes().onFetched(queue, tally);
                         return cut(queue, parts, i, n);
                     } else if (!tryRead(leased.bodyQueue(), leased.firstBody() + n, tally)) {
@@ -84,7 +89,9 @@ final class FetchedBodies {
         try {
             MessageBody found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
             if (found != null) {
-                bodies.add(new Body(queue, body, MessageCodec.encode(found)));
+                byte[] encoded = MessageCodec.encode(found);
+                bodies.add(new Body(queue, body, encoded));
+                bytes += encoded.length;
             }
             return found;
         } catch (RuntimeException gone) {
@@ -100,7 +107,8 @@ final class FetchedBodies {
             kept.add(split.slice(0, message));
         }
         release(queue, parts, part, message);
-        return Result.Runs.of(kept);
+        // The client repeats an empty lease, because the stats of the response show the released messages.
+        return kept.isEmpty() ? new Result.Leased(split.queueUid(), 0, 0, 0, 0, 0, 0, 0) : Result.Runs.of(kept);
     }
 
     /** Releases leased messages of one queue, from a message of one of the parts on. */
