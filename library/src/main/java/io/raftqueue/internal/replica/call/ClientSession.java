@@ -74,6 +74,9 @@ public final class ClientSession {
         /** The heap overhead of a message: its wrapper objects, and later its id in the result. */
         private static final long MESSAGE_OVERHEAD_BYTES = 100;
 
+        /** The heap overhead of a call: this object, its command, its growth and its futures. */
+        private static final long CALL_OVERHEAD_BYTES = 550;
+
         /** Cleared once it is encoded in a batch, because the objects may be many times larger than the bytes. */
         private transient @Nullable Command command;
 
@@ -139,7 +142,9 @@ public final class ClientSession {
                     caller,
                     late,
                     size,
-                    command.needsDiskSpace() ? size + growth.bytes() + MESSAGE_OVERHEAD_BYTES * command.bodies() : 0,
+                    command.needsDiskSpace()
+                            ? CALL_OVERHEAD_BYTES + size + growth.bytes() + MESSAGE_OVERHEAD_BYTES * command.bodies()
+                            : 0,
                     true,
                     deadline,
                     since);

@@ -43,6 +43,24 @@ class HandleHeapTest {
         }
     }
 
+    /** A pending send of ten bytes was measured at 660 bytes from an embedded caller, and at 580 from a client. */
+    @Test
+    void pendingSmallSendCountsWithItsObjects(@TempDir Path directory) {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            RunningReplica replica = cluster.replica(cluster.awaitLeader());
+            var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("0123456789"));
+            var disk = new CompletableFuture<Void>();
+            CoreProbe.environment(replica.core).raftThread().accept(disk::join);
+            try {
+                var unused = replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofSeconds(30)));
+
+                assertThat(CoreProbe.heapInFlight(replica.core)).isGreaterThanOrEqualTo(660);
+            } finally {
+                disk.complete(null);
+            }
+        }
+    }
+
     @Test
     void batchThatFailsHalfwayReleasesItsHeap(@TempDir Path directory) {
         try (var cluster = new ReplicasFixture(directory, 1)) {
