@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
@@ -17,16 +19,20 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Compares this build with a release, {@code -Dbenchmark.release=COMMIT}, in alternating order: send and worker rates, startup time,
- * idle memory and failover time. Both run with their defaults. Messages have 100 bytes, and fsync is on.
+ * Compares this build with a release, {@code -Dbenchmark.release=COMMIT}, in alternating order: send and worker rates, startup and
+ * restart time, idle memory and failover time. Both run with their defaults. Messages have 100 bytes, and fsync is on.
  */
 @Tag("benchmark")
 class BesideReleaseIT {
@@ -166,11 +172,14 @@ class BesideReleaseIT {
         }
     }
 
-    /** Starts three servers with the JIT options that they ship with. */
-    private ThreeNodeCluster startServers(Processes own, Path jar) {
+    private static Launch asShipped(Path jar) {
         List<String> jit = List.of(
                 "-XX:TieredStopAtLevel=4", "@" + Path.of("dist/jit.options").toAbsolutePath());
-        return new ThreeNodeCluster(own, 3, Launch.plain().running(jar).withJvmFlags(jit)).startAll();
+        return Launch.plain().running(jar).withJvmFlags(jit);
+    }
+
+    private ThreeNodeCluster startServers(Processes own, Path jar) {
+        return new ThreeNodeCluster(own, 3, asShipped(jar)).startAll();
     }
 
     private interface OnBoth {
@@ -282,5 +291,77 @@ class BesideReleaseIT {
             addStart(comparison, "server", inTurn(() -> startServer(current), () -> startServer(released)));
             addStart(comparison, "embedded", inTurn(() -> startProgram(current), () -> startProgram(released)));
         });
+    }
+
+    /** A single server with a million messages of 400 bytes, which it has stored itself. */
+    private final class FilledServer implements AutoCloseable {
+        private final Path directory = Files.createTempDirectory(processes.directory(), "node");
+        private final int port = processes.freePort();
+        private final String flags =
+                "-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d".formatted(processes.freePort(), port);
+        private final Launch launch;
+        private NodeProcess node;
+
+        FilledServer(Path jar) throws IOException {
+            launch = asShipped(jar);
+        }
+
+        void fill(int queues, SendOptions options) {
+            start();
+            List<byte[]> batch = Collections.nCopies(100, new byte[400]);
+            try (RaftQueueClient client = connect()) {
+                for (int n = 0; n < 10_000; n += 50) {
+                    IntStream.range(n, n + 50)
+                            .mapToObj(i -> client.queue("q" + i % queues, PayloadCodec.bytes())
+                                    .sendAllAsync(batch, any -> options))
+                            .toList()
+                            .forEach(CompletableFuture::join);
+                }
+            }
+        }
+
+        private void start() {
+            node = NodeProcess.start(directory, flags, launch);
+            node.awaitLine("node01 is leader .*");
+        }
+
+        private RaftQueueClient connect() {
+            return RaftQueueClient.builder().to("http://localhost:" + port).open();
+        }
+
+        double restartMillis() throws InterruptedException {
+            node.kill();
+            long start = System.nanoTime();
+            start();
+            try (RaftQueueClient client = connect()) {
+                RaftQueue<byte[]> queue = client.queue("q0", PayloadCodec.bytes());
+                queue.send(new byte[400]);
+                assertThat(queue.take()).hasSize(400);
+                return (System.nanoTime() - start) / 1e6;
+            }
+        }
+
+        @Override
+        public void close() {
+            if (node != null) {
+                node.close();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0", "1000, 0", "1, 5"})
+    void restartWithABacklog(int queues, int priority) throws Exception {
+        try (var ofCurrent = new FilledServer(current);
+                var ofRelease = new FilledServer(released)) {
+            ofCurrent.fill(queues, SendOptions.none().priority(priority));
+            ofRelease.fill(queues, SendOptions.none().priority(priority));
+            InterleavedComparison.compareWith(RELEASE, comparison -> {
+                releaseFirst = !releaseFirst;
+                List<Double> millis = inTurn(ofCurrent::restartMillis, ofRelease::restartMillis);
+                comparison.addSample(
+                        "restart, " + queues + " queues, priority " + priority + ", ms", millis.get(0), millis.get(1));
+            });
+        }
     }
 }
