@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -138,8 +139,8 @@ class ClientLookupsTest {
                 .toList();
 
         var batch = new CommandBatch(CommandCodec.level(leases), new UUID(0, 7), 0, 1, leases);
-        ProtocolResponse response =
-                ProtocolResponse.decode(post(new ClientRequest.Apply(batch, 0, 0)).body());
+        ProtocolResponse response = ProtocolResponse.decode(
+                post(new ClientRequest.Apply(batch, 0, 0)).body());
 
         assertThat(response.bodies().size()).isEqualTo(9);
         assertThat(response.queues().values().stream()
@@ -160,6 +161,35 @@ class ClientLookupsTest {
                 assertThat(delivery.id()).isEqualTo(1);
                 assertThat(delivery.deliveryCount()).isEqualTo(1);
             });
+        }
+    }
+
+    @Test
+    void takesBeyondTheLimitOfAResponseRemoveNothingWhateverTheAverageSize() throws IOException {
+        List<String> queues = queuesWithALargeHead();
+        List<Command> takes = queues.stream()
+                .<Command>map(queue -> new Command.Take(queue, 1))
+                .toList();
+        var request =
+                new ClientRequest.Apply(new CommandBatch(CommandCodec.level(takes), new UUID(0, 7), 0, 1, takes), 0, 0);
+
+        ProtocolResponse response = ProtocolResponse.decode(post(request).body());
+        ProtocolResponse repeated = ProtocolResponse.decode(post(request).body());
+
+        assertThat(response.bodies().size()).isEqualTo(9);
+        assertThat(repeated.results()).isEqualTo(response.results());
+        assertThat(node.queues().stream().mapToLong(QueueStats::depth).sum()).isEqualTo(queues.size() * 201L - 9);
+    }
+
+    @Test
+    void aClientRepeatsTheTakesThatDidNotFitIntoAResponse() {
+        List<String> queues = queuesWithALargeHead();
+        try (var client = RaftQueueClient.builder().to(http.address()).open()) {
+            List<CompletableFuture<byte[]>> takes = queues.stream()
+                    .map(queue -> client.queue(queue, PayloadCodec.bytes()).pollAsync(Duration.ZERO))
+                    .toList();
+
+            assertThat(takes).map(take -> take.join().length).containsOnly(1_000_000);
         }
     }
 

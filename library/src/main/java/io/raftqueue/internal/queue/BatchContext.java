@@ -9,6 +9,7 @@ final class BatchContext {
     final SendRules sends;
     final DeliveryRules deliveries;
     final ChangeRuns runs;
+    final RequestTakes requestTakes = new RequestTakes();
 
     /** Supplies new uids for queues and bodies. */
     final LongSupplier uids;

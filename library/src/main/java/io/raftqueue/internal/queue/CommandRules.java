@@ -48,9 +48,18 @@ final class CommandRules implements CommandVisitor<BatchContext> {
         if (first != null) {
             return batch.queues.revalidate(first);
         }
-        Result result = apply(command.command(), batch);
+        Result result = applyFirstAttempt(command, batch);
         batch.queues.clients.recordResult(command, result);
         return result;
+    }
+
+    private static Result applyFirstAttempt(ClientCommand command, BatchContext batch) {
+        if (command.command() instanceof Command.Take take
+                && batch.queues.rules().has(Rule.LIMITS_TAKES_OF_REQUEST)) {
+            QueueData queue = touch(take, batch);
+            return queue == null ? noSuchQueue() : batch.requestTakes.take(command, take, queue, batch);
+        }
+        return apply(command.command(), batch);
     }
 
     @Override

@@ -36,6 +36,9 @@ final class DeliveryRules {
      */
     private static final int MAX_KEPT_EXPIRED = 100_000;
 
+    /** The default limit for one payload. The state may know only a much weaker bound. */
+    private static final long LARGE_PAYLOAD_BYTES = 1 << 20;
+
     private final long index;
     private final long time;
     private final UUID node;
@@ -53,6 +56,8 @@ final class DeliveryRules {
 
     /** The number of messages that {@link #mayDeliver} has removed from queue heads. */
     private int removedHeads;
+
+    private long takenBytes;
 
     /**
      * @param index the index of the entry
@@ -183,8 +188,19 @@ final class DeliveryRules {
                 Fetch.TAKE,
                 Integer.MAX_VALUE,
                 null,
-                run -> parts.add(queue.take(run, batch)));
+                run -> {
+                    long bytes = take.maxBytes() > 0 || !run.tracked().isEmpty()
+                            ? run.maxBytes()
+                            : queue.range().maxBytesOfFirst(1);
+                    takenBytes += Math.min(bytes, run.count() * LARGE_PAYLOAD_BYTES);
+                    parts.add(queue.take(run, batch));
+                });
         return parts.isEmpty() ? queue.emptyTake() : Result.Runs.of(parts);
+    }
+
+    /** Returns how large the payloads of this entry's takes may be. Without a byte limit, a run counts as its first message. */
+    long takenBytes() {
+        return takenBytes;
     }
 
     Result lease(QueueData queue, DeliveryCommand.Lease lease) {

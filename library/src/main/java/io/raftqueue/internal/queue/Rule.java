@@ -99,7 +99,9 @@ enum Rule {
     /** A named send to a topic also concerns the message that the topic still holds, and reports what its subscribers did. */
     NAMES_THROUGH_TOPICS(CommandCodec.LEVEL_10),
     /** The outcome of a message can be found by its key after the deduplication window. */
-    KEEPS_OUTCOME_KEYS(CommandCodec.LEVEL_10);
+    KEEPS_OUTCOME_KEYS(CommandCodec.LEVEL_10),
+    /** The takes of one request of a client are limited together: see {@link RequestTakes}. */
+    LIMITS_TAKES_OF_REQUEST(CommandCodec.LEVEL_10);
 
     /** The lowest level at which the rule holds. */
     final int level;
