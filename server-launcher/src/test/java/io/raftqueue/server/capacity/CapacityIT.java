@@ -162,6 +162,13 @@ class CapacityIT {
         assertKeepsInvariants("STRICT_QUEUES=1 QUEUES=4 PRIORITIZED=2 CONSUMED=50 MAX_COPIES=400000");
     }
 
+    @Test
+    @Tag("slow")
+    void thousandsOfTenantsAreRefusedByATopic() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "BALLAST=66 CONSUMED=20 MAX_COPIES=42857 SUBSCRIBERS=100 TYPES=2 TENANTS=67598 GROUPS=2038 NAMED=1 ACKS=1 REJECTS=5");
+    }
+
     /** Plain sends are not refused, so their exact sizes have to yield. */
     @Test
     @Tag("slow")

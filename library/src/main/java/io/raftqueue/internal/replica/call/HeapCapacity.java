@@ -467,11 +467,12 @@ public final class HeapCapacity implements AutoCloseable {
     private OverloadedException sendRejection(Shares.Holding excess, Demand demand) {
         String queue = excess.user().queue();
         String tenant = excess.user().tenant();
+        String needed = "; the request needs " + ByteText.of(demand.bytes);
         if (shares.isVictim(excess, demand)) {
             return new OverloadedException(
                     ErrorCause.of(ErrorCode.HEAP_FULL),
                     "not stored: " + heapName() + " has no room for this request: " + excess.describe()
-                            + describeOthers(excess)
+                            + describeOthers(excess) + needed
                             + ". Plain sends, takes and leases still work; send smaller batches, consume or purge the largest queues,"
                             + " or give all nodes more heap");
         } else if (tenant == null) {
@@ -484,7 +485,7 @@ public final class HeapCapacity implements AutoCloseable {
                 "not stored: "
                         + (tenant.isEmpty() ? "the messages without a tenant have " : "tenant " + tenant + " has ")
                         + ReleasedPhrase.TENANT_HEAP_FULL + " in " + heapName() + ": " + excess.describe()
-                        + describeOthers(excess)
+                        + describeOthers(excess) + needed
                         + ". Other tenants can still send. It recovers as its messages are acknowledged and its keys expire; or purge the"
                         + " tenant, set tenantMaxMessages, or give all nodes more heap");
     }

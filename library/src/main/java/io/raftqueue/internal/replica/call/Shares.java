@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.text.ByteText;
@@ -39,6 +40,9 @@ final class Shares {
 
     private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_REMEMBERED = 256;
+
+    /** A topic and its subscribers. Refusals are not charged to the heap, and one command can grow all queues. */
+    private static final int MAX_REMEMBERED_QUEUES = 1 + Subscriber.MAX_SUBSCRIBERS;
 
     /** Ranking reads all queues, so a flood of refused sends must not repeat it. */
     private static final long RANKING_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -93,7 +97,7 @@ final class Shares {
     }
 
     /** Sends of this size may keep failing although the smallest would fit. */
-    private record Refusal(Set<String> queues, long bytes, long nanos) {}
+    private record Refusal(List<String> queues, long bytes, long nanos) {}
 
     private final Resource resource;
     private final ShareRule tenantRule;
@@ -145,7 +149,9 @@ final class Shares {
                 ? new Holding(new User(named, tenant.user().tenant()), others, tenant.bytes())
                 : new Holding(new User(named, null), others, alone ? heldBy(largest) : held);
         if (refusals.size() < MAX_REMEMBERED || refusals.containsKey(excess.user())) {
-            refusals.put(excess.user(), new Refusal(demand.queues, demand.bytes + pending, nanoTime.getAsLong()));
+            List<String> queues =
+                    demand.queues.size() <= MAX_REMEMBERED_QUEUES ? List.copyOf(demand.queues) : List.of(largest);
+            refusals.put(excess.user(), new Refusal(queues, demand.bytes + pending, nanoTime.getAsLong()));
         }
         return excess;
     }
@@ -264,7 +270,7 @@ final class Shares {
     /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
     boolean refuses(String queue, String tenant) {
         Refusal last = refusals.get(new User(queue, tenant));
-        Set<String> queues = last == null ? Set.of(queue) : last.queues();
+        List<String> queues = last == null ? List.of(queue) : last.queues();
         Holding holding = largestTenant(queue, queues, List.of(tenant));
         long held = heldBy(queues);
         long bytes = last == null ? MIN_BYTES : last.bytes();
