@@ -51,12 +51,18 @@ final class Backlog {
     /** Its own, one for the small messages behind it, and one so that merges stay infrequent. */
     private static final int BUCKETS_PER_LARGE = 3;
 
+    /** The initial capacity of a deque. One that never had more buckets is not worth shrinking. */
+    private static final int MIN_SHRUNK_BUCKETS = 16;
+
     /** The bucket limit at level 1. */
     static final int MAX_LEVEL_1_BUCKETS = 128;
 
     private final BucketBudget budget;
 
     private ArrayDeque<BacklogBucket> buckets = new ArrayDeque<>();
+
+    /** The most buckets since the deque was last shrunk. It never shrinks by itself. Not part of the replicated state. */
+    private int peakBuckets;
 
     /** The number of buckets that the budget knows of. */
     private int chargedBuckets;
@@ -176,6 +182,7 @@ final class Backlog {
     private void updateBudget() {
         budget.adjust(chargedBuckets, buckets.size());
         chargedBuckets = buckets.size();
+        peakBuckets = Math.max(peakBuckets, chargedBuckets);
     }
 
     /** Releases the budget when the queue is deleted. */
@@ -258,8 +265,11 @@ final class Backlog {
             }
             remaining -= removed;
         }
+        if (peakBuckets > MIN_SHRUNK_BUCKETS && buckets.size() < peakBuckets / 4) {
+            buckets = new ArrayDeque<>(buckets); // the heap account knows only the number of buckets
+            peakBuckets = 0;
+        }
         if (messages == 0) {
-            buckets = new ArrayDeque<>(); // the old deque may have grown large
             bucketSize = Math.min(bucketSize, 1);
         }
         updateBudget();

@@ -234,6 +234,29 @@ class BacklogTest {
         assertThat(state.stats("long").bytes()).isEqualTo(bytes);
     }
 
+    /** A queue whose consumers have caught up may never be quite empty. */
+    @Test
+    void aBacklogThatHasShrunkKeepsNoHeapBeyondItsAccount() {
+        var backlogs = new ArrayDeque<Backlog>();
+        long before = retainedHeap();
+        for (int queue = 0; queue < 200; queue++) {
+            var backlog = new Backlog(CommandCodec.LEVEL_10, new BucketBudget());
+            for (int i = 0; i < 60_000; i++) {
+                backlog.add(10, 0, 1, true);
+            }
+            backlog.remove(59_999);
+            backlogs.add(backlog);
+        }
+
+        assertThat(retainedHeap() - before).isLessThan(20 << 20);
+        assertThat(backlogs).map(Backlog::heapBytes).containsOnly((long) BucketBudget.BUCKET_BYTES);
+    }
+
+    private static long retainedHeap() {
+        System.gc();
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    }
+
     private static void apply(QueueState state, Command command) {
         long next = state.appliedIndex() + 1;
         state.apply(next, next, new CommandBatch(new UUID(0, 1), 1, next, List.of(command)), Changes.NONE);
