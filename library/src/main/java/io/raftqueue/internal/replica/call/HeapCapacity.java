@@ -416,7 +416,7 @@ public final class HeapCapacity implements AutoCloseable {
                             + " the application's own memory, or give it more heap");
         }
         OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
-        OverloadedException ofExpiries = ofCreation != null ? ofCreation : expiryRejection(growth.disk, drains);
+        OverloadedException ofExpiries = ofCreation != null ? ofCreation : expiryRejection(growth.disk);
         return ofExpiries != null ? ofExpiries : indexRejection(growth.disk);
     }
 
@@ -426,8 +426,8 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Judges the expiry times alone, so that a queue which is full of other things still accepts plain messages. */
-    private @Nullable OverloadedException expiryRejection(Demand disk, boolean drains) {
-        if (drains || !limitsExpiryTimes()) {
+    private @Nullable OverloadedException expiryRejection(Demand disk) {
+        if (!limitsExpiryTimes()) {
             return null;
         }
         for (String queue : disk.queues) {

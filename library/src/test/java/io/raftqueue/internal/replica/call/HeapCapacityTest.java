@@ -516,6 +516,26 @@ class HeapCapacityTest {
     }
 
     @Test
+    void expiryTimesAlsoLimitTheSendsOfAnAck() {
+        List.of("q", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
+        List<String> targets = IntStream.range(0, 40).mapToObj(n -> "t" + n).toList();
+        targets.forEach(queue -> apply(new Command.Configure(queue, Map.of(Setting.TIME_TO_LIVE, 100_000L))));
+        var plain = new SendingCommand.OutgoingMessage(PLAIN, -1, -1);
+        for (; time < 99_000; time += 1_001) {
+            for (String target : targets) {
+                var sends = List.of(new SendingCommand.TargetedSend(target, plain));
+                if (!isRejected(new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends))) {
+                    apply(new Command.Send(target, PLAIN)); // adds to the target what the ack would
+                }
+            }
+            reclaimHeap();
+        }
+
+        assertThat(capacity.used()).isBetween(600_000L / 2, 600_000L / 16 * 11);
+        assertThat(rejection(keyed("healthy", 0))).isNull();
+    }
+
+    @Test
     void aQueueThatIsFullOfKeysStillAcceptsPlainMessagesThatExpire() {
         apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 100_000L)));
         apply(new Command.Send("q", PLAIN));
