@@ -25,8 +25,11 @@ public final class OpenCalls {
     /** The number of queued calls from which sends are rejected. */
     public static final int MAX_WAITING = 100_000;
 
-    /** The calls that add nothing to the heap, such as acks and takes, may exceed both limits by this part. */
+    /** The calls that add nothing to the state, such as acks and takes, may exceed both limits by this part. */
     private static final int RESERVE_DIVISOR = 8;
+
+    /** The heap that one of those calls takes while it waits. */
+    private static final long SMALL_CALL_BYTES = 400;
 
     static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
     private static final long ONE_CALL = 1L << 40;
@@ -44,6 +47,9 @@ public final class OpenCalls {
     private final Queue<OpenCall<?>> open = new ConcurrentLinkedQueue<>();
     /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
     private final AtomicLong waiting = new AtomicLong();
+
+    /** The heap of the waiting calls that add nothing to the state. */
+    private final AtomicLong smallCallBytes = new AtomicLong();
 
     /**
      * @param heap accounts for the heap usage of queued calls
@@ -68,7 +74,7 @@ public final class OpenCalls {
      * heap has no capacity for it.
      */
     public boolean admit(OpenCall<?> call) {
-        if (call.heap > 0 && !heap.tryReserve(call.heap)) {
+        if (!(call.heap > 0 ? heap.tryReserve(call.heap) : tryReserveSmallCall())) {
             call.caller.completeExceptionally(new OverloadedException(
                     "not applied: requests in flight and messages that wait take three quarters of the "
                             + "heap of node " + node
@@ -88,6 +94,28 @@ public final class OpenCalls {
         call.admittedBy(this);
         list(call);
         return true;
+    }
+
+    private boolean tryReserveSmallCall() {
+        if (smallCallBytes.get() >= heap.budget().limits().callsInFullHeap()
+                && heap.budget().free() <= 0) {
+            return false;
+        }
+        chargeSmallCall(SMALL_CALL_BYTES);
+        return true;
+    }
+
+    private void chargeSmallCall(long bytes) {
+        smallCallBytes.addAndGet(bytes);
+        heap.add(bytes);
+    }
+
+    private void charge(OpenCall<?> call, int sign) {
+        if (call.heap > 0) {
+            heap.add(sign * call.heap);
+        } else {
+            chargeSmallCall(sign * SMALL_CALL_BYTES);
+        }
     }
 
     /** Queues must drain while sends fill the limit. */
@@ -111,12 +139,12 @@ public final class OpenCalls {
 
     void reacquire(OpenCall<?> call) {
         waiting.addAndGet(ONE_CALL + call.size);
-        heap.add(call.heap);
+        charge(call, 1);
     }
 
     void release(OpenCall<?> call) {
         waiting.addAndGet(-ONE_CALL - call.size);
-        heap.add(-call.heap);
+        charge(call, -1);
     }
 
     /**

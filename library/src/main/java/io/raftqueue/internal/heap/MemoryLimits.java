@@ -115,6 +115,11 @@ public record MemoryLimits(long heap) {
         return heap / 64;
     }
 
+    /** What waiting acks, takes and reads may hold however full the budget is, so that queues can drain. */
+    public long callsInFullHeap() {
+        return heap / 32;
+    }
+
     /** See {@link LargeBatches}. It leaves room for a second copy of each, and for the node itself. */
     public long largeBatches() {
         return Math.max(0, heap - 48 * MIB) / 2;

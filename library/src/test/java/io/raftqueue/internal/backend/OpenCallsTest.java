@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +54,21 @@ class OpenCallsTest {
                 .hasMessageStartingWith("not applied: node01 did not get to this request within 1s");
         assertThat(change.enqueue()).isFalse();
         assertThat(lateResults).isEmpty();
+    }
+
+    @Test
+    void acksAreChargedToTheHeapAndHaveAReserveInAFullOne() {
+        var budget = new HeapBudget(128 << 20);
+        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        budget.share().add(budget.free());
+        List<OpenCall<String>> admitted =
+                Stream.generate(() -> large(10)).takeWhile(ofSmallHeap::admit).toList();
+
+        assertThat(admitted.size()).isBetween(10_000, 11_000);
+        assertThat(budget.free()).isLessThanOrEqualTo(-4 << 20);
+
+        admitted.forEach(ofSmallHeap::release);
+        assertThat(budget.free()).isZero();
     }
 
     @Test

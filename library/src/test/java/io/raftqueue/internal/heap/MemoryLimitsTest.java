@@ -30,6 +30,7 @@ class MemoryLimitsTest {
             "unstoredLogIndex",
             "httpBodies",
             "connectionsInFullHeap",
+            "callsInFullHeap",
             "largeBatches",
             "largestBatch");
 
