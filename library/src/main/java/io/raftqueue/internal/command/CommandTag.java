@@ -72,7 +72,7 @@ public enum CommandTag {
     STORE_PROGRESS(51, 10, StoreProgress::read),
     CANCEL_MESSAGE(52, 10, (queue, in, bodies) -> new CancelMessage(queue, in.getNumber("id"))),
     FORGET_RECORDS(53, 10, ForgetRecords::read),
-    MERGE_BUCKETS(54, 10, (queue, in, bodies) -> new MergeBuckets(queue));
+    MERGE_BUCKETS(54, 10, (queue, in, bodies) -> new MergeBuckets(queue, in.getSmallNumber("buckets")));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

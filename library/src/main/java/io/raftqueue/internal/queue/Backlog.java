@@ -164,7 +164,7 @@ final class Backlog {
     private void mergeBelow(long limit, boolean keepsLarge) {
         merge(
                 totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
-                messages / (limit * MESSAGE_SHARE / MAX_BUCKETS),
+                messages / Math.max(1, limit * MESSAGE_SHARE / MAX_BUCKETS),
                 keepsLarge);
     }
 

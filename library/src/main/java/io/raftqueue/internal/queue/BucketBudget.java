@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.MergeBuckets;
+
 /**
  * Counts the {@link BacklogBucket}s that all backlogs hold beyond their base allowance. From level 6 on they share a
  * limit, because each bucket takes about 70 bytes of heap and a thousand queues may have a byte limit.
@@ -16,7 +18,7 @@ final class BucketBudget {
     /** With many queues, the number of buckets from which each queue is limited to {@link #CROWDED_ALLOWANCE}. */
     private static final int CROWDED_BUCKETS = 2 * Backlog.MAX_EXACT_BUCKETS;
 
-    static final int CROWDED_ALLOWANCE = 32;
+    private static final int CROWDED_ALLOWANCE = 32;
 
     /** Whether there are more queues than before level 8, whose base allowances would fill the heap. */
     boolean manyQueues;
@@ -24,7 +26,7 @@ final class BucketBudget {
     /** The buckets of all backlogs. */
     private long all;
 
-    /** Those beyond {@link #CROWDED_ALLOWANCE} in each backlog. */
+    /** Those beyond {@link MergeBuckets#MIN_LIMIT} in each backlog. */
     private long mergeable;
 
     /** False before level 6. */
@@ -58,7 +60,7 @@ final class BucketBudget {
     void adjust(int before, int after) {
         total += beyondAllowance(after) - beyondAllowance(before);
         all += after - before;
-        mergeable += Math.max(0, after - CROWDED_ALLOWANCE) - Math.max(0, before - CROWDED_ALLOWANCE);
+        mergeable += Math.max(0, after - MergeBuckets.MIN_LIMIT) - Math.max(0, before - MergeBuckets.MIN_LIMIT);
     }
 
     private static int beyondAllowance(int buckets) {

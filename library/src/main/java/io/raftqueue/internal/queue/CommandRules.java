@@ -169,7 +169,7 @@ final class CommandRules implements CommandVisitor<BatchContext> {
 
     @Override
     public Result visit(MergeBuckets command, BatchContext batch) {
-        batch.queues.mergeBuckets();
+        batch.queues.mergeBuckets(command.limit());
         return new Result.Done();
     }
 

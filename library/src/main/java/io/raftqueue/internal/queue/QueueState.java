@@ -335,7 +335,12 @@ public final class QueueState {
         return queues.sends().recent.isEmpty() ? 0 : queues.sends().recent.heapBytes();
     }
 
-    /** Returns the heap bytes that repeating {@code MergeBuckets} would free at least. */
+    /** Returns the number of buckets in the backlog that has the most. It visits every queue. */
+    public int mostBuckets() {
+        return queues.mostBuckets();
+    }
+
+    /** Returns the heap bytes that {@code MergeBuckets} with its lowest limit would free at least. */
     public long mergeableBucketBytes() {
         return queues.bucketBudget.mergeableBytes();
     }

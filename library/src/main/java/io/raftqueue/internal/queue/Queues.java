@@ -361,13 +361,15 @@ final class Queues {
         onUsageChanged(queue.name());
     }
 
-    /** Applies {@code MergeBuckets} to the backlogs that have more than half as many buckets as the one with the most. */
-    void mergeBuckets() {
-        int most = byName.values().stream()
+    /** See {@link QueueState#mostBuckets}. */
+    int mostBuckets() {
+        return byName.values().stream()
                 .mapToInt(queue -> queue.range().buckets())
                 .max()
                 .orElse(0);
-        int limit = Math.max(BucketBudget.CROWDED_ALLOWANCE, most / 2);
+    }
+
+    void mergeBuckets(int limit) {
         for (QueueData queue : byName.values()) {
             if (queue.range().buckets() > limit) {
                 queue.range().mergeBuckets(limit);

@@ -247,7 +247,7 @@ public class GoldenCommandsTest {
         Map<String, CommandBatch> batches = new TreeMap<>();
         batches.put("cancel-message", batch(10, new CancelMessage("q", 300)));
         batches.put("forget-records", batch(10, new ForgetRecords("q", 300, 2)));
-        batches.put("merge-buckets", batch(10, new MergeBuckets("q")));
+        batches.put("merge-buckets", batch(10, new MergeBuckets("q", 300)));
         batches.put("store-progress", batch(10, new StoreProgress("q", 5, new Delivery(300, 77), hi())));
         assertPinned("/golden/commands-v10.txt", batches);
     }

@@ -337,7 +337,9 @@ class RestartAfterEveryCommandTest {
                             ? new SendingCommand.Cancel(queue, "n" + random.nextInt(2))
                             : random.nextBoolean()
                                     ? new CancelMessage(queue, anyId(queue))
-                                    : random.nextBoolean() ? new ForgetRecords(queue, 2, 1) : new MergeBuckets(queue);
+                                    : random.nextBoolean()
+                                            ? new ForgetRecords(queue, 2, 1)
+                                            : new MergeBuckets(queue, 4);
                 case 49, 50 ->
                     new Command.Configure(
                             queue,

@@ -196,10 +196,10 @@ class BacklogTest {
     }
 
     @Test
-    void mergingBeginsWithTheMostBucketsAndKeepsTheTotals() {
+    void mergingSparesShortBacklogsAndKeepsTheTotals() {
         var state = new QueueState();
         var random = new Random(11);
-        Map.of("long", 5_000, "medium", 1_000, "short", 32).forEach((queue, count) -> {
+        Map.of("long", 5_000, "medium", 1_000, "short", 4).forEach((queue, count) -> {
             apply(state, new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)));
             apply(
                     state,
@@ -213,19 +213,19 @@ class BacklogTest {
         QueueUsage ofLong = state.usage("long");
         QueueUsage ofMedium = state.usage("medium");
         QueueUsage ofShort = state.usage("short");
-        assertThat(state.mergeableBucketBytes()).isEqualTo((6_000L - 2 * 32) * BucketBudget.BUCKET_BYTES);
+        assertThat(state.mergeableBucketBytes()).isEqualTo((6_000L - 2 * 4) * BucketBudget.BUCKET_BYTES);
 
-        apply(state, new MergeBuckets("any"));
+        assertThat(state.mostBuckets()).isEqualTo(5_000);
+
+        apply(state, new MergeBuckets("any", 1_000));
 
         assertThat(state.usage("long").messageHeap()).isLessThan(ofLong.messageHeap() / 2);
         assertThat(state.usage("medium")).isEqualTo(ofMedium);
         QueueState restored = QueueState.restore(state.snapshot());
         assertThat(restored.mergeableBucketBytes()).isEqualTo(state.mergeableBucketBytes());
 
-        for (int i = 0; i < 7; i++) {
-            apply(state, new MergeBuckets("any"));
-            apply(restored, new MergeBuckets("any"));
-        }
+        apply(state, new MergeBuckets("any", 4));
+        apply(restored, new MergeBuckets("any", 4));
 
         assertThat(state.mergeableBucketBytes()).isZero();
         assertThat(restored.hash()).isEqualTo(state.hash());
@@ -234,8 +234,33 @@ class BacklogTest {
         assertThat(state.stats("long").bytes()).isEqualTo(bytes);
     }
 
+    @Test
+    void mergingEndsBelowAnyLimitAndLosesNoBytes() {
+        var random = new Random(12);
+        for (int limit = 4; limit < 70; limit++) {
+            var backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+            for (int i = 0; i < 400; i++) {
+                backlog.add((long) Math.pow(10, random.nextDouble() * 6), 0, i, false);
+            }
+            backlog.remove(1);
+            backlog.removeAt(100, 50);
+            long bytes = backlog.bytes();
+
+            backlog.mergeBelow(limit);
+
+            assertThat(backlog.buckets()).isLessThan(limit);
+            assertThat(backlog.bytes()).isEqualTo(bytes);
+            backlog.remove(100);
+            backlog.removeHoles(50);
+            backlog.remove(249);
+            assertThat(backlog.bytes()).isZero();
+        }
+    }
+
     /** A queue whose consumers have caught up may never be quite empty. */
     @Test
+    @Tag("gate")
+    @Tag("heavy")
     void aBacklogThatHasShrunkKeepsNoHeapBeyondItsAccount() {
         var backlogs = new ArrayDeque<Backlog>();
         long before = retainedHeap();

@@ -259,7 +259,7 @@ class CommandWorkTest {
                     q.node.apply(new DeliveryCommand.Ack("q", q.uid, q.leased()));
                     return new ForgetRecords("q", q.size, 0);
                 }),
-                one("merge buckets", q -> new MergeBuckets("q")),
+                one("merge buckets", q -> new MergeBuckets("q", 4)),
                 one("nack", q -> q.nack(q.leased(), NackType.RETRY)),
                 one("release", q -> q.nack(q.leased(), NackType.RELEASE)),
                 one("reject", q -> q.nack(q.leased(), NackType.REJECT)),

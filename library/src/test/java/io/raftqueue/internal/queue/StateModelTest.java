@@ -836,7 +836,7 @@ class StateModelTest {
                 case 9 ->
                     switch (random.nextInt(8)) {
                         case 0 -> new ForgetRecords(queue, 0, ForgetRecords.MAX_RECORDS);
-                        case 1 -> new MergeBuckets(queue);
+                        case 1 -> new MergeBuckets(queue, Backlog.MAX_BUCKETS); // the model has exact sizes
                         default -> rewrite(queue);
                     };
                 default ->

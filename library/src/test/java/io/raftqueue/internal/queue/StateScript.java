@@ -396,7 +396,7 @@ final class StateScript implements Changes {
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "results" -> withResults(List.of(words[1].split(",")), command(line.split(" +", 3)[2]));
             case "forget" -> new ForgetRecords(queue, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
-            case "merge" -> new MergeBuckets(queue);
+            case "merge" -> new MergeBuckets(queue, Integer.parseInt(words[2]));
             case "limit" -> new LimitOutcomes(queue, Long.parseLong(words[2]));
             case "client" ->
                 new ClientCommand(

@@ -183,7 +183,7 @@ public final class HeapCapacity implements AutoCloseable {
             return null;
         }
         return isNearlyFull() && charged(now.mergeableBucketBytes()) > limits.plainMessageDetails()
-                ? new MergeBuckets("any")
+                ? new MergeBuckets("any", Math.max(MergeBuckets.MIN_LIMIT, now.mostBuckets() / 2))
                 : recordsToForget(now);
     }
 

@@ -475,6 +475,23 @@ class HeapCapacityTest {
         assertThat(state.stats("limited").depth()).isEqualTo(11_000);
     }
 
+    @Test
+    @Tag("gate")
+    void aFewPlainMessagesInEachOfManyQueuesLeaveRoomForATinyOne() {
+        capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
+        apply(new Command.Configure("healthy", 0, 0));
+        IntStream.range(0, 8_000).forEach(n -> apply(new SendingCommand.SendEach("q" + n, List.of(delayed()))));
+        Command send = new SendingCommand.SendEach("q0", Collections.nCopies(1_000, delayed()));
+        for (long bytes = 0; !isRejected(send); bytes += 100_000) {
+            capacity.setLogIndexBytes(bytes);
+        }
+
+        IntStream.range(0, 8_000).forEach(n -> apply(new Command.SendAll("q" + n, Collections.nCopies(32, PLAIN))));
+        reclaimHeap();
+
+        assertThat(rejection(keyed("healthy", 0))).isNull();
+    }
+
     /** Does what the leader does, and returns the number of commands. */
     private int reclaimHeap() {
         for (int commands = 0; ; commands++) {
