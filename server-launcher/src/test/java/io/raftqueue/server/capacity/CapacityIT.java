@@ -169,6 +169,12 @@ class CapacityIT {
                 "BALLAST=66 CONSUMED=20 MAX_COPIES=42857 SUBSCRIBERS=100 TYPES=2 TENANTS=67598 GROUPS=2038 NAMED=1 ACKS=1 REJECTS=5");
     }
 
+    @Test
+    @Tag("slow")
+    void aBurstOfRefusedConnectionsArrivesAtAFullHeap() throws Exception {
+        assertKeepsInvariants("BALLAST=66 G1=1 MAX_COPIES=1000 SQS_POLLING=16000");
+    }
+
     /** Plain sends are not refused, so their exact sizes have to yield. */
     @Test
     @Tag("slow")

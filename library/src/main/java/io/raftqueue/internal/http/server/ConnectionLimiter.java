@@ -4,7 +4,9 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
 import javax.management.MBeanServer;
@@ -30,11 +32,16 @@ final class ConnectionLimiter {
     private final ConnectionMemory memory;
     private final Map<StreamConnection, ClientConnection> open = new ConcurrentHashMap<>();
 
+    /** The evicted connections that are still open, by their I/O thread. */
+    private final Map<Thread, Queue<Evicted>> evicted = new ConcurrentHashMap<>();
+
     /** While all connections are busy, a search frees nothing. The next one then waits until they hold more than this. */
     private volatile long searchAboveBytes;
 
     /** An idle connection. Its cost is the product of its bytes and its idle time. */
     private record Candidate(StreamConnection connection, double cost) {}
+
+    private record Evicted(StreamConnection connection, ClientConnection client) {}
 
     ConnectionLimiter(int maxConnections, ConnectionMemory memory) {
         this.maxConnections = maxConnections;
@@ -58,6 +65,7 @@ final class ConnectionLimiter {
 
     /** Adds a connection. Returns false if all others are busy, in which case the caller must close it. */
     boolean admit(StreamConnection connection) {
+        closeEvicted(); // during a burst of new connections, this thread does not get to its other tasks
         if (open.size() >= maxConnections) {
             removeClosed();
         }
@@ -169,10 +177,21 @@ final class ConnectionLimiter {
         }
         // Closing ends the current exchange. On another thread, that races with its start, and can leak its request
         // slot.
-        connection.getIoThread().execute(() -> {
-            IoUtils.safeClose(connection);
-            client.onEvictedAndClosed();
-        });
+        evicted.computeIfAbsent(connection.getIoThread(), thread -> new ConcurrentLinkedQueue<>())
+                .add(new Evicted(connection, client));
+        connection.getIoThread().execute(this::closeEvicted);
         return open.remove(connection) != null;
+    }
+
+    /** Closes the evicted connections of the current I/O thread. */
+    private void closeEvicted() {
+        Queue<Evicted> own = evicted.get(Thread.currentThread());
+        if (own == null) {
+            return;
+        }
+        for (Evicted next = own.poll(); next != null; next = own.poll()) {
+            IoUtils.safeClose(next.connection());
+            next.client().onEvictedAndClosed();
+        }
     }
 }

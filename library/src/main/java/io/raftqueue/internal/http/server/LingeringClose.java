@@ -5,7 +5,9 @@ import io.undertow.server.HttpServerExchange;
 import io.undertow.server.protocol.http.HttpServerConnection;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
+import org.xnio.XnioExecutor;
 import org.xnio.conduits.StreamSourceConduit;
 
 /**
@@ -37,6 +39,7 @@ final class LingeringClose {
     private final long startNanos = System.nanoTime();
     private long total;
     private int pollMillis = POLL_MILLIS;
+    private XnioExecutor.@Nullable Key nextPoll;
 
     LingeringClose(HttpServerExchange exchange, BandwidthLimiter limiter) {
         this.exchange = exchange;
@@ -53,8 +56,18 @@ final class LingeringClose {
             connection.getOriginalSinkConduit().terminateWrites();
             connection.getOriginalSinkConduit().flush();
             discard();
+            if (connection.isOpen()) {
+                connection.addCloseListener(closed -> onClosed());
+            }
         } catch (IOException e) {
             end();
+        }
+    }
+
+    /** The timer would keep an evicted connection on the heap, which is no longer charged for it. */
+    private void onClosed() {
+        if (nextPoll != null && nextPoll.remove()) {
+            exchange.endExchange();
         }
     }
 
@@ -79,7 +92,7 @@ final class LingeringClose {
                 return;
             }
             pollMillis = total > before ? POLL_MILLIS : Math.min(SILENT_POLL_MILLIS, 2 * pollMillis);
-            connection
+            nextPoll = connection
                     .getIoThread()
                     .executeAfter(this::discard, allowed ? pollMillis : THROTTLED_POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (IOException | RuntimeException e) {

@@ -6,15 +6,18 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.heap.HeapBudget;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.xnio.IoUtils;
 import org.xnio.OptionMap;
+import org.xnio.Options;
 import org.xnio.StreamConnection;
 import org.xnio.Xnio;
 import org.xnio.XnioWorker;
 
 class ConnectionLimiterTest {
-    /** In a burst, an I/O thread reads hundreds of new bodies before it closes the connections that they have evicted. */
     @Test
     void theTablesStayChargedForThePeakOfConnectionsUntilTheServerCloses() {
         var budget = new HeapBudget(128 << 20);
@@ -29,6 +32,7 @@ class ConnectionLimiterTest {
         assertThat(budget.free()).isEqualTo(free);
     }
 
+    /** In a burst, an I/O thread reads hundreds of new bodies before it closes the connections that they have evicted. */
     @Test
     void anEvictedConnectionStaysChargedUntilItIsClosed() throws IOException {
         XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);
@@ -76,6 +80,31 @@ class ConnectionLimiterTest {
                 assertThat(closedBy).succeedsWithin(Duration.ofMinutes(1)).isSameAs(idle.getIoThread());
             }
         } finally {
+            worker.shutdown();
+        }
+    }
+
+    @Test
+    void aBurstOfConnectionsClosesThoseThatItEvictsBeforeItEnds() throws IOException {
+        XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.create(Options.WORKER_IO_THREADS, 1));
+        var burst = new ArrayList<StreamConnection>();
+        try {
+            while (burst.size() < 20) {
+                var pipe = worker.createFullDuplexPipeConnection();
+                burst.addAll(List.of(pipe.getLeftSide(), pipe.getRightSide()));
+            }
+            var limiter = new ConnectionLimiter(1, new ConnectionMemory(new HeapBudget(128 << 20)));
+
+            CompletableFuture<Long> openAtItsEnd = CompletableFuture.supplyAsync(
+                    () -> {
+                        burst.forEach(limiter::admit);
+                        return burst.stream().filter(StreamConnection::isOpen).count();
+                    },
+                    worker.getIoThread());
+
+            assertThat(openAtItsEnd.join()).isEqualTo(2);
+        } finally {
+            burst.forEach(IoUtils::safeClose);
             worker.shutdown();
         }
     }
