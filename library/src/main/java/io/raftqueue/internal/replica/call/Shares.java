@@ -145,7 +145,8 @@ final class Shares {
         boolean alone = heldBy(largest) >= heldBy(demand.queues) / 4 * 3;
         String named = alone ? largest : addressed;
         int others = alone ? 0 : demand.queues.size() - (demand.queues.contains(addressed) ? 1 : 0);
-        Holding excess = tenant != null && tenantFull
+        // If nobody has room for the command, a tenant that holds nothing must not hide the queue that is to blame.
+        Holding excess = tenant != null && tenantFull && (tenant.bytes() > 0 || fitsEmptyQueue(demand))
                 ? new Holding(new User(named, tenant.user().tenant()), others, tenant.bytes())
                 : new Holding(new User(named, null), others, alone ? heldBy(largest) : held);
         if (refusals.size() < MAX_REMEMBERED || refusals.containsKey(excess.user())) {
@@ -255,8 +256,12 @@ final class Shares {
 
     /** Whether a refused user is not to blame, because another holds more and even an empty queue would be refused. */
     boolean isVictim(Holding refused, Demand demand) {
-        return resource.room(0, pending, false) < demand.bytes
+        return !fitsEmptyQueue(demand)
                 && (refused.bytes() == 0 || !describeLarger(refused).isEmpty());
+    }
+
+    private boolean fitsEmptyQueue(Demand demand) {
+        return demand.bytes <= resource.room(0, pending, false);
     }
 
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */

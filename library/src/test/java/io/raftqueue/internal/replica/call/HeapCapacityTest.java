@@ -859,6 +859,15 @@ class HeapCapacityTest {
     }
 
     @Test
+    void aNewTenantWhoseBatchFitsNowhereIsToldWhichQueueIsFull() {
+        fillWithTenant("large", 100);
+
+        assertThat(rejection(sendAs("new", 3_000)).errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "q"));
+        assertThat(rejection(sendAs("new", 1))).isNull();
+    }
+
+    @Test
     void keysCountForTheirTenantAfterItsMessagesAreGone() {
         int sent = 0;
         for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
