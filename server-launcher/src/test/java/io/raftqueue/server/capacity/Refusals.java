@@ -2,6 +2,7 @@ package io.raftqueue.server.capacity;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
@@ -25,6 +26,10 @@ final class Refusals {
 
     /** Records a refusal, and throws any other failure. */
     void judge(Throwable failure) {
+        if (isRefusedRetry(Causes.unwrap(failure))) {
+            System.out.println("refused: " + Causes.unwrap(failure).getMessage());
+            return;
+        }
         if (!(Causes.unwrap(failure) instanceof RaftQueueException refusal)
                 || !(refusal instanceof OverloadedException || refusal instanceof StorageFullException)) {
             throw new CompletionException(Causes.unwrap(failure));
@@ -39,12 +44,18 @@ final class Refusals {
         }
     }
 
+    /** A client repeats a request when the server pauses. If the first attempt was stored, the {@link Ledger} finds a surplus. */
+    private static boolean isRefusedRetry(Throwable failure) {
+        return failure instanceof OutcomeUnknownException
+                && String.valueOf(failure.getMessage()).contains("the retry was rejected (not stored: ");
+    }
+
     private boolean namesRealCause(RaftQueueException refusal, ErrorCause cause) {
         if (cause.code() == ErrorCode.OVERLOADED || cause.code() == ErrorCode.HEAP_FULL) {
             return true; // these concern the calls in flight, garbage, or a queue that is not to blame
         }
         if (cause.code() == ErrorCode.STORAGE_FULL) { // among several queues, the refused one may not be to blame
-            return shape.has(Setup.DISK_MB) && Topology.targets(shape) > 1;
+            return shape.has(Setup.DISK_MB) && (Topology.targets(shape) > 1 || Topology.types(shape) > 1);
         }
         return (shape.has(Setup.DISK_MB) || !(refusal instanceof StorageFullException))
                 && cause.queue() != null
