@@ -484,6 +484,11 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return sizeInBytes() + parts.preallocation.bytes();
     }
 
+    /** Returns the space of the next segment while it is not preallocated yet. */
+    public long missingSpareBytes() {
+        return Math.max(0, parts.options.segmentBytes() - parts.preallocation.bytes());
+    }
+
     public long sizeInBytes() {
         long bytes = 0;
         for (Segment segment : parts.segments.all()) {

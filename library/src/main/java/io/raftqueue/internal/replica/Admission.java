@@ -106,7 +106,7 @@ final class Admission {
             Command lease = capacity.heap.restrict(call.command(), stats);
             call.restrictTo(lease, Growth.of(lease, stats));
         } else {
-            call.restrictTo(capacity.disk.restrict(call.command()), call.growth());
+            call.restrictTo(capacity.disk.restrict(call.command(), call.growth()), call.growth());
         }
         RaftQueueException refusal = capacity.heap.rejection(call.command(), call.growth());
         if (refusal == null) {

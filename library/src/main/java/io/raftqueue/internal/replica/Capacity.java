@@ -35,6 +35,10 @@ final class Capacity {
     private final DiskWatch watch;
 
     private long sampledChecks = -1;
+
+    /** Whatever is applied while the free space is measured may be missing from the measurement. */
+    private DiskCapacity.Totals beforeCheck;
+
     private long refreshAt;
     private long describeAt;
     private List<Shortage> shortages = List.of();
@@ -48,6 +52,7 @@ final class Capacity {
         this.usages = new QueueUsages(state::get);
         this.heap = new HeapCapacity(env.heap(), usages, env.nanoTime());
         this.disk = new DiskCapacity(usages, env.nanoTime());
+        this.beforeCheck = disk.totals();
         this.refreshAt = env.nanoTime().getAsLong();
         this.describeAt = refreshAt;
     }
@@ -71,11 +76,16 @@ final class Capacity {
         if (members == null) {
             return;
         }
+        boolean checking = watch.isChecking(); // first, because the check may end meanwhile
         if (sampledChecks != watch.checks()) {
             sampledChecks = watch.checks();
             disk.setLogBytes(env.log().diskBytes());
-            disk.setLayout(watch.stats().watermarkBytes(), env.log().options().segmentBytes());
-            disk.onSpace(env.self().incarnation(), diskSpace());
+            disk.setLayout(
+                    watch.stats().watermarkBytes(), env.log().options().segmentBytes() + watch.missingSpareBytes());
+            disk.onSpace(env.self().incarnation(), diskSpace(), beforeCheck);
+        }
+        if (!checking) {
+            beforeCheck = disk.totals();
         }
         if (now - refreshAt >= 0) {
             refreshAt = now + REFRESH_NANOS;

@@ -20,6 +20,7 @@ final class DiskWatch {
     private final SegmentedLog log;
     private final Executor background;
     private volatile DiskStats stats;
+    private volatile long missingSpareBytes;
     private volatile boolean checking;
     private final AtomicLong checks = new AtomicLong();
     private long checkedAt;
@@ -40,6 +41,7 @@ final class DiskWatch {
             checking = true;
             background.execute(() -> {
                 try {
+                    missingSpareBytes = log.missingSpareBytes();
                     stats = log.disk();
                     checks.incrementAndGet();
                     log.checkFiles();
@@ -82,6 +84,15 @@ final class DiskWatch {
 
     DiskStats stats() {
         return stats;
+    }
+
+    /** Returns what the log was about to allocate when {@link #stats} was measured. */
+    long missingSpareBytes() {
+        return missingSpareBytes;
+    }
+
+    boolean isChecking() {
+        return checking;
     }
 
     /** Returns how often {@link #stats} has been measured. */

@@ -175,6 +175,13 @@ class CapacityIT {
         assertKeepsInvariants("BALLAST=66 G1=1 MAX_COPIES=1000 SQS_POLLING=16000");
     }
 
+    @Test
+    @Tag("slow")
+    void theResultsOfManySubscribersFillTheDisk() throws Exception {
+        assertKeepsInvariants(
+                "HEAP_MB=256 DISK_MB=178 MAX_MB=400 SUBSCRIBERS=66 MESSAGE_BYTES=846156 HEADER_BYTES=34204 CONSUMED=96 STORES_RESULTS=6 HANGS=3");
+    }
+
     /** Plain sends are not refused, so their exact sizes have to yield. */
     @Test
     @Tag("slow")

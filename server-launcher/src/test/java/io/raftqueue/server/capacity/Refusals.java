@@ -55,7 +55,7 @@ final class Refusals {
             return true; // these concern the calls in flight, garbage, or a queue that is not to blame
         }
         if (cause.code() == ErrorCode.STORAGE_FULL) { // among several queues, the refused one may not be to blame
-            return shape.has(Setup.DISK_MB) && (Topology.targets(shape) > 1 || Topology.types(shape) > 1);
+            return shape.has(Setup.DISK_MB) && (Topology.targets(shape) > 1 || shape.get(Size.SUBSCRIBERS) > 1);
         }
         return (shape.has(Setup.DISK_MB) || !(refusal instanceof StorageFullException))
                 && cause.queue() != null

@@ -3,8 +3,10 @@ package io.raftqueue.internal.replica.call;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.SendingCommand;
@@ -42,14 +44,20 @@ public final class DiskCapacity {
     /** Error texts and progress may take this part of the watermark, in equal parts for all queues. */
     private static final int NOTE_RESERVE_DIVISOR = 16;
 
-    /** The space of a member, and the two totals at the time when it became known. */
-    private record Sample(long space, long appliedBytes, long heldBytes) {}
+    /** What had been stored at some time. */
+    public record Totals(long appliedBytes, long heldBytes, long settledBytes) {}
+
+    private record Sample(long space, Totals before) {}
 
     private final QueueUsages usages;
     private final Shares shares;
     private final Map<UUID, Sample> samples = new HashMap<>();
     private List<UUID> voters = List.of();
     private long appliedBytes;
+
+    /** What this member's acks and nacks have stored. */
+    private long settledBytes;
+
     private long watermark;
     private volatile long segmentBytes;
 
@@ -116,15 +124,24 @@ public final class DiskCapacity {
         logBytes = bytes;
     }
 
-    /** Sets the bytes that this node keeps free, and the size of a segment of its log. */
+    /** Sets the bytes that this node keeps free, and by how much its log may grow beyond what is appended. */
     public void setLayout(long watermark, long segmentBytes) {
         this.watermark = watermark;
         this.segmentBytes = segmentBytes;
     }
 
+    public Totals totals() {
+        return new Totals(appliedBytes, usages.diskBytes(), settledBytes);
+    }
+
     /** Records a member's free bytes above its watermark. */
     public void onSpace(UUID member, long bytes) {
-        samples.put(member, new Sample(bytes, appliedBytes, usages.diskBytes()));
+        onSpace(member, bytes, totals());
+    }
+
+    /** @param before the totals from before the space was measured */
+    public void onSpace(UUID member, long bytes, Totals before) {
+        samples.put(member, new Sample(bytes, before));
         estimate();
     }
 
@@ -140,15 +157,17 @@ public final class DiskCapacity {
      * Estimates the space that a member has now.
      *
      * <p>A sample may be a second old, in which a fast disk takes more than is left for the small queues. So what was stored since
-     * is subtracted: the entries overstate it by what was consumed, and the queues by what subscribers share.
+     * is subtracted: the entries overstate it by what was consumed, and the queues by what subscribers share. The
+     * queues miss what acks have stored in place of a message, which frees nothing while other subscribers hold it.
      */
     public long spaceOf(UUID member) {
         Sample sample = samples.get(member);
         if (sample == null || sample.space() >= UNLIMITED) {
             return UNLIMITED;
         }
-        long stored =
-                Math.min(appliedBytes - sample.appliedBytes(), Math.max(0, usages.diskBytes() - sample.heldBytes()));
+        Totals before = sample.before();
+        long ofQueues = Math.max(0, usages.diskBytes() - before.heldBytes()) + settledBytes - before.settledBytes();
+        long stored = Math.min(appliedBytes - before.appliedBytes(), ofQueues);
         return Math.max(0, sample.space() - stored);
     }
 
@@ -198,8 +217,16 @@ public final class DiskCapacity {
                 && roomOf(held, shares.pending()) < more;
     }
 
-    /** Returns the command to submit in place of this one: a nack goes without an error text that has no room. */
-    public Command restrict(Command submitted) {
+    /** Returns the command to submit in place of this one, without results or an error text that have no room. */
+    public Command restrict(Command submitted, Growth growth) {
+        if (growth.disk.bytes > 0 || submitted.bodies() == 0) {
+            return submitted;
+        }
+        long bytes = CommandCodec.encodedSize(submitted);
+        if (submitted.bodies() > submitted.unwrap().bodies()
+                && roomOf(usages.of(submitted.queue()).resultDisk(), shares.pending()) < bytes) {
+            return AckWithResults.withoutResults(submitted);
+        }
         if (submitted.unwrap() instanceof DeliveryCommand.Nack nack
                 && nack.bodies() > 0
                 && refusesNotes(nack.queue(), nack.body(0).size())) {
@@ -213,6 +240,7 @@ public final class DiskCapacity {
                             nack.delayMillis(),
                             null));
         }
+        growth.notes.bytes = bytes;
         return submitted;
     }
 
@@ -258,10 +286,16 @@ public final class DiskCapacity {
     /** Counts what an admitted command will add, until {@link #release}. */
     public void reserve(Growth growth) {
         shares.reserve(growth.disk);
+        shares.reserve(growth.notes);
     }
 
     public void release(Growth growth) {
         shares.release(growth.disk);
+        shares.release(growth.notes);
+        if (growth.forwards || growth.notes.bytes > 0) {
+            settledBytes += growth.disk.bytes + growth.notes.bytes;
+            estimate();
+        }
     }
 
     /** Returns a clause that names the largest user, or nothing if the queues are not what fills the disk. */

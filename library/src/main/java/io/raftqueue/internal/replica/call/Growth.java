@@ -41,6 +41,12 @@ public final class Growth {
     /** Its bytes are the encoded size of the command, or 0 if it stores no new message. */
     final Demand disk = new Demand();
 
+    /** The results, error texts and progress that {@link #disk} does not include. Set at admission, which may drop them. */
+    final Demand notes = new Demand();
+
+    /** Whether the command is an ack that sends. */
+    boolean forwards;
+
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
 
@@ -65,6 +71,7 @@ public final class Growth {
             growth.addAll(ack.sends(), queues);
             growth.heap.bytes = Math.max(0, growth.heap.bytes - MESSAGE_BYTES); // it removes one
             growth.mayBeRetry = true;
+            growth.forwards = true;
         } else if (command instanceof SendingCommand.SendMany many) {
             growth.addAll(many.sends(), queues);
         } else if (command instanceof DeliveryCommand.Lease lease) {

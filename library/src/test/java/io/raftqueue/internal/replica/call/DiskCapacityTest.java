@@ -2,9 +2,11 @@ package io.raftqueue.internal.replica.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.QueueState;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("deterministic")
 class DiskCapacityTest {
@@ -64,6 +67,32 @@ class DiskCapacityTest {
         capacity.onSpace(MEMBER, 10L * PAYLOAD.length);
 
         assertThat(fill("small", null)).isBetween(1, 9);
+    }
+
+    /** The ack of a subscriber frees nothing, so the queues do not grow although the log does. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theResultsOfManyQueuesStopBeforeTheWatermark(boolean inFlight) {
+        capacity.refresh(List.of(MEMBER));
+        capacity.onSpace(MEMBER, 20L * PAYLOAD.length);
+        int stored = 0;
+        for (int queue = 0; queue < 100; queue++) {
+            Command ack = new AckWithResults(
+                    new DeliveryCommand.Ack("q" + queue, 1, List.of(new DeliveryCommand.Delivery(1, 1))),
+                    List.of(0),
+                    List.of(new MessageBody(PAYLOAD, "", Map.of(), 0, null)));
+            Growth growth = Growth.of(ack, state::stats);
+            Command admitted = capacity.restrict(ack, growth);
+            assertThat(capacity.rejection(admitted, growth)).isNull();
+            capacity.reserve(growth);
+            stored += admitted.bodies();
+            if (!inFlight) {
+                capacity.onApplied(CommandCodec.encodedSize(admitted));
+                capacity.release(growth);
+            }
+        }
+
+        assertThat(stored).isBetween(15, 19);
     }
 
     /** Returns the number of messages that were admitted. */
