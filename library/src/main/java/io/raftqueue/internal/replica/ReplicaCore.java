@@ -343,6 +343,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     @Override
     public void onBatchApplied(Entry entry, CommandBatch batch, BatchResult result) {
+        capacity.disk.onBatchApplied(batch.commands(), entry.payload().length);
         Command last = batch.commands().get(batch.commands().size() - 1);
         if (!batch.node().equals(self()) && last.needsDiskSpace() && isRecent(entry)) {
             clocks.recordSendTime(membership.nameOf(batch.node()), last.body(0).sentAtMillis(), now);

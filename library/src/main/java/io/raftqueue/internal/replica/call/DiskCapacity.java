@@ -55,7 +55,7 @@ public final class DiskCapacity {
     private List<UUID> voters = List.of();
     private long appliedBytes;
 
-    /** What this member's acks and nacks have stored. */
+    /** The bytes of the entries that have stored something other than new messages, such as results. */
     private long settledBytes;
 
     private long watermark;
@@ -143,6 +143,17 @@ public final class DiskCapacity {
     public void onSpace(UUID member, long bytes, Totals before) {
         samples.put(member, new Sample(bytes, before));
         estimate();
+    }
+
+    /** Called for each entry, before {@link #onApplied}. */
+    public void onBatchApplied(List<Command> commands, int bytes) {
+        for (Command command : commands) {
+            if (command.bodies() > 0
+                    && (!command.needsDiskSpace() || command.unwrap() instanceof SendingCommand.AckAndSend)) {
+                settledBytes += bytes;
+                return;
+            }
+        }
     }
 
     /** Called when new entries of this size have been applied and measured. */
@@ -292,10 +303,6 @@ public final class DiskCapacity {
     public void release(Growth growth) {
         shares.release(growth.disk);
         shares.release(growth.notes);
-        if (growth.forwards || growth.notes.bytes > 0) {
-            settledBytes += growth.disk.bytes + growth.notes.bytes;
-            estimate();
-        }
     }
 
     /** Returns a clause that names the largest user, or nothing if the queues are not what fills the disk. */

@@ -44,9 +44,6 @@ public final class Growth {
     /** The results, error texts and progress that {@link #disk} does not include. Set at admission, which may drop them. */
     final Demand notes = new Demand();
 
-    /** Whether the command is an ack that sends. */
-    boolean forwards;
-
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
 
@@ -71,7 +68,6 @@ public final class Growth {
             growth.addAll(ack.sends(), queues);
             growth.heap.bytes = Math.max(0, growth.heap.bytes - MESSAGE_BYTES); // it removes one
             growth.mayBeRetry = true;
-            growth.forwards = true;
         } else if (command instanceof SendingCommand.SendMany many) {
             growth.addAll(many.sends(), queues);
         } else if (command instanceof DeliveryCommand.Lease lease) {

@@ -87,6 +87,7 @@ class DiskCapacityTest {
             capacity.reserve(growth);
             stored += admitted.bodies();
             if (!inFlight) {
+                capacity.onBatchApplied(List.of(admitted), CommandCodec.encodedSize(admitted));
                 capacity.onApplied(CommandCodec.encodedSize(admitted));
                 capacity.release(growth);
             }
