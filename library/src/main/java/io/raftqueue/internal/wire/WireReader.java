@@ -158,9 +158,13 @@ public final class WireReader {
     public long getVarint(long min, long max, String name) {
         long value = getVarint();
         if (value < min || value > max) {
-            throw malformed(name + " " + Long.toUnsignedString(value) + " outside " + min + " to " + max);
+            throw outOfRange(name, value, min, max);
         }
         return value;
+    }
+
+    private MalformedBytesException outOfRange(String name, long value, long min, long max) {
+        return malformed(name + " " + Long.toUnsignedString(value) + " outside " + min + " to " + max);
     }
 
     public long getNumber(String name) {
@@ -185,7 +189,11 @@ public final class WireReader {
     }
 
     public String getString(int maxBytes, String name) {
-        return text((int) getVarint(0, maxBytes, "length of " + name), name);
+        long length = getVarint();
+        if (length < 0 || length > maxBytes) { // builds no text otherwise, because a batch may have a million headers
+            throw outOfRange("length of " + name, length, 0, maxBytes);
+        }
+        return text((int) length, name);
     }
 
     /** Reads a string with a two-byte length prefix. */
