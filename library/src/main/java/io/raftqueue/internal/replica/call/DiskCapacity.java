@@ -139,7 +139,7 @@ public final class DiskCapacity {
         onSpace(member, bytes, totals());
     }
 
-    /** @param before the totals from before the space was measured */
+    /** Like {@link #onSpace(UUID, long)}, with the totals from before the space was measured. */
     public void onSpace(UUID member, long bytes, Totals before) {
         samples.put(member, new Sample(bytes, before));
         estimate();
