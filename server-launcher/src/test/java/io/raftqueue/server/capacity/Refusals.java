@@ -2,7 +2,6 @@ package io.raftqueue.server.capacity;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
-import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
@@ -26,10 +25,6 @@ final class Refusals {
 
     /** Records a refusal, and throws any other failure. */
     void judge(Throwable failure) {
-        if (isRefusedRetry(Causes.unwrap(failure))) {
-            System.out.println("refused: " + Causes.unwrap(failure).getMessage());
-            return;
-        }
         if (!(Causes.unwrap(failure) instanceof RaftQueueException refusal)
                 || !(refusal instanceof OverloadedException || refusal instanceof StorageFullException)) {
             throw new CompletionException(Causes.unwrap(failure));
@@ -42,12 +37,6 @@ final class Refusals {
             violations.add(
                     Invariant.NEIGHBORS, "the cause of " + cause.code().text(), cause + ": " + refusal.getMessage());
         }
-    }
-
-    /** A client repeats a request when the server pauses. If the first attempt was stored, the {@link Ledger} finds a surplus. */
-    private static boolean isRefusedRetry(Throwable failure) {
-        return failure instanceof OutcomeUnknownException
-                && String.valueOf(failure.getMessage()).contains("the retry was rejected (not stored: ");
     }
 
     private boolean namesRealCause(RaftQueueException refusal, ErrorCause cause) {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.client;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rejected calls of a request, by their index in it. A rejection describes one copy of the request, and a proxy may have
- * sent several. Behind a proxy, the client therefore asks the cluster what became of their positions.
+ * sent several. Behind a proxy, or when a full node refuses a retry, the client therefore asks
+ * the cluster what became of their positions.
  */
 final class Rejections {
     private final LaneRequest request;
@@ -85,6 +87,13 @@ final class Rejections {
         return positions;
     }
 
+    /** Whether a retry was refused for capacity, which its own first attempt may have used up. */
+    boolean isRetryWithoutCapacity() {
+        return request.exchange.maybeApplied
+                && failures.values().stream()
+                        .allMatch(each -> each instanceof OverloadedException || each instanceof StorageFullException);
+    }
+
     /** Without a proxy, only the client's own earlier attempts can have been applied. */
     void onDirectConnection() {
         if (request.exchange.maybeApplied) {
@@ -103,7 +112,7 @@ final class Rejections {
                         || !needsNoProof(request.calls.get(call.getKey()).command, call.getValue())) {
                     inDoubt = true;
                     call.setValue(new OutcomeUnknownException(
-                            "outcome unknown: it was rejected, but a proxy may have sent another copy that was applied ("
+                            "outcome unknown: it was rejected, but an earlier attempt or the copy of a proxy may have been applied ("
                                     + String.valueOf(call.getValue().getMessage())
                                             .replace("not applied: ", "") + ")"));
                 }

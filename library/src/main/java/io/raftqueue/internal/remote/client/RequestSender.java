@@ -601,7 +601,7 @@ final class RequestSender {
 
     /** Finds out whether other copies of rejected calls were applied, and returns the responses that say so. */
     private List<ServerReply> verify(LaneRequest request, Rejections rejections) {
-        if (!servers.isProxied()) {
+        if (!servers.isProxied() && !rejections.isRetryWithoutCapacity()) {
             rejections.onDirectConnection();
             return List.of();
         }

@@ -81,6 +81,9 @@ class CommandRetriesTest extends ScriptedClientFixture {
         assertThat(retry.envelope.cluster()).isEqualTo(first.info.cluster());
         assertThat(client.hasLeader()).isFalse();
         retry.reject(0, Kind.STORAGE_FULL);
+        if (mayBeApplied) {
+            second.next(Resolve.class).respond(new Result.Refused(Result.Refusal.REQUEST_OVER));
+        }
 
         assertFails(sent, mayBeApplied ? OutcomeUnknownException.class : StorageFullException.class);
         assertThat(client.hasLeader()).isTrue();
@@ -299,7 +302,19 @@ class CommandRetriesTest extends ScriptedClientFixture {
         second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
         assertFails(earlier, StorageFullException.class);
         second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
+        second.next(Resolve.class).respond(new Result.Refused(Result.Refusal.REQUEST_OVER));
         assertFails(later, OutcomeUnknownException.class);
+    }
+
+    @Test
+    void sendWhoseRetryFindsTheNodeFullGetsTheResultOfItsFirstAttempt() throws Exception {
+        var sent = submit(SEND);
+        open().lose();
+        second.next(Apply.class).reject(0, Kind.STORAGE_FULL);
+
+        second.next(Resolve.class).respond(SENT);
+
+        assertThat(sent.get()).isEqualTo(SENT);
     }
 
     private ScriptedServer.Received<Fence> fenceOfACancelledSend() throws InterruptedException {
