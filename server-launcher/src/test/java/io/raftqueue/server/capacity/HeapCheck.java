@@ -15,6 +15,12 @@ record HeapCheck(Shape shape, Cluster cluster, Violations violations) {
     /** For classes and buffers that are set up at their first use. */
     private static final long TOLERANCE_BYTES = 1 << 20;
 
+    /** A member reuses the array of the largest frame up to this size. */
+    private static final long REUSED_FRAME_BYTES = 1_344 << 10;
+
+    /** The write buffers of the two connections to a peer, which may be opened late. TLS doubles them. */
+    private static final long BYTES_OF_PEER = 2 * (272 << 10);
+
     /** The fixed account of a queue includes what its monitoring and its snapshots allocate later. */
     private static final long TOLERANCE_OF_QUEUE = 400;
 
@@ -45,7 +51,13 @@ record HeapCheck(Shape shape, Cluster cluster, Violations violations) {
                 subject,
                 earlier,
                 HeapSample::uncounted,
-                TOLERANCE_BYTES + TOLERANCE_OF_QUEUE * shape.get(Size.QUEUES));
+                TOLERANCE_BYTES + TOLERANCE_OF_QUEUE * shape.get(Size.QUEUES) + networkBuffers());
+    }
+
+    /** These have a fixed size, and lie outside the budget. */
+    private long networkBuffers() {
+        int peers = shape.get(Setup.NODES) - 1;
+        return peers == 0 ? 0 : REUSED_FRAME_BYTES + peers * BYTES_OF_PEER * (shape.has(Setup.TLS) ? 2 : 1);
     }
 
     void checkDrained(Map<Server, HeapSample> start) {
