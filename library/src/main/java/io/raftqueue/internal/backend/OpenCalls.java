@@ -51,6 +51,9 @@ public final class OpenCalls {
     /** The heap of the waiting calls that add nothing to the state. */
     private final AtomicLong smallCallBytes = new AtomicLong();
 
+    /** What those calls carry besides, such as results. It has its own limit, so that plain acks are still admitted. */
+    private final AtomicLong carriedBytes = new AtomicLong();
+
     /**
      * @param heap accounts for the heap usage of queued calls
      */
@@ -74,12 +77,13 @@ public final class OpenCalls {
      * heap has no capacity for it.
      */
     public boolean admit(OpenCall<?> call) {
-        if (!(call.heap > 0 ? heap.tryReserve(call.heap) : tryReserveSmallCall())) {
+        if (!(call.heap > 0 ? heap.tryReserve(call.heap) : tryReserveSmallCall(call))) {
             call.caller.completeExceptionally(new OverloadedException(
                     "not applied: requests in flight and messages that wait take three quarters of the "
                             + "heap of node " + node
                             + ", and this one would take "
-                            + (call.heap >> 10) + " KiB; retry later, in smaller parts, or give the node more heap"));
+                            + (Math.max(call.heap, call.size) >> 10)
+                            + " KiB; retry later, in smaller parts, or give the node more heap"));
             return false;
         }
         long all = waiting.addAndGet(ONE_CALL + call.size);
@@ -96,25 +100,27 @@ public final class OpenCalls {
         return true;
     }
 
-    private boolean tryReserveSmallCall() {
-        if (smallCallBytes.get() >= heap.budget().limits().callsInFullHeap()
-                && heap.budget().free() <= 0) {
+    private boolean tryReserveSmallCall(OpenCall<?> call) {
+        long reserve = heap.budget().limits().callsInFullHeap();
+        boolean usedUp = smallCallBytes.get() >= reserve || (carriedBy(call) > 0 && carriedBytes.get() >= reserve / 2);
+        if (usedUp && heap.budget().free() <= 0) {
             return false;
         }
-        chargeSmallCall(SMALL_CALL_BYTES);
+        charge(call, 1);
         return true;
     }
 
-    private void chargeSmallCall(long bytes) {
-        smallCallBytes.addAndGet(bytes);
-        heap.add(bytes);
+    private static long carriedBy(OpenCall<?> call) {
+        return call.size > SMALL_CALL_BYTES ? call.size : 0;
     }
 
     private void charge(OpenCall<?> call, int sign) {
         if (call.heap > 0) {
             heap.add(sign * call.heap);
         } else {
-            chargeSmallCall(sign * SMALL_CALL_BYTES);
+            smallCallBytes.addAndGet(sign * SMALL_CALL_BYTES);
+            carriedBytes.addAndGet(sign * carriedBy(call));
+            heap.add(sign * (SMALL_CALL_BYTES + carriedBy(call)));
         }
     }
 

@@ -150,7 +150,7 @@ public record AckWithResults(
         return index < ack.bodies() ? ack.body(index) : results.get(index - ack.bodies());
     }
 
-    /** Results never cause a rejection: see {@link #withoutResults}. */
+    /** A full disk never rejects results: see {@link #withoutResults}. */
     @Override
     public boolean needsDiskSpace() {
         return ack.needsDiskSpace();

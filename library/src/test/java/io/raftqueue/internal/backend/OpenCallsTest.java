@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -69,6 +74,25 @@ class OpenCallsTest {
 
         admitted.forEach(ofSmallHeap::release);
         assertThat(budget.free()).isZero();
+    }
+
+    /** Without a leader, nothing leaves the queue until its deadline. */
+    @Test
+    void waitingAcksWithResultsFitIntoTheHeap() {
+        var budget = new HeapBudget(128 << 20);
+        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
+        var ack = new AckWithResults(
+                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
+                List.of(0),
+                List.of(result));
+
+        long admitted = Stream.generate(() -> new Submission(ack, new CompletableFuture<>(), late -> {}, DEADLINE, 0))
+                .takeWhile(ofSmallHeap::admit)
+                .count();
+
+        assertThat(admitted * result.size()).isLessThan(budget.heap());
+        assertThat(ofSmallHeap.admit(large(10))).as("a plain ack").isTrue();
     }
 
     @Test

@@ -136,8 +136,7 @@ public final class ClientSession {
                 Consumer<@Nullable Result> late,
                 long deadline,
                 long since) {
-            // Only sends are counted, and so rejected when the heap is full: other commands are small, and help to free
-            // it.
+            // A full heap rejects sends first. Other commands help to free it, so OpenCalls has a reserve for them.
             super(
                     caller,
                     late,
