@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param bytes payload bytes of all ready, leased and delayed messages. Exact until more than 65,536 have been waiting
  *     at once, or 131,072 in other queues with a byte limit; after that, if messages are taken in order, the error is
  *     at most 1/16,384 of the peak backlog in bytes. For a queue without a byte limit, the corresponding values are 256
- *     and 1/64
+ *     and 1/64. {@link MergeBuckets} increases the error, to at most half of the backlog
  * @param headId the id of the next message to deliver, or of the next message sent if none is ready
  * @param nextId the id of the next message sent
  * @param headSentAtMillis the wall clock send time of the first ready message, even if it is blocked by its group;

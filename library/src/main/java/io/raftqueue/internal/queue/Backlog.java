@@ -154,7 +154,7 @@ final class Backlog {
         updateBudget();
     }
 
-    /** Merges buckets, those of large messages too, until fewer than {@code limit} remain. Not used at level 1. */
+    /** Merges buckets, those of large messages too, until at most {@code limit} remain. Not used at level 1. */
     void mergeBelow(int limit) {
         search = null;
         mergeBelow(limit, false);
@@ -163,7 +163,7 @@ final class Backlog {
 
     private void mergeBelow(long limit, boolean keepsLarge) {
         merge(
-                totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
+                totalBytes / Math.max(2, limit * BYTE_SHARE / MAX_BUCKETS),
                 messages / Math.max(1, limit * MESSAGE_SHARE / MAX_BUCKETS),
                 keepsLarge);
     }

@@ -248,13 +248,30 @@ class BacklogTest {
 
             backlog.mergeBelow(limit);
 
-            assertThat(backlog.buckets()).isLessThan(limit);
+            assertThat(backlog.buckets()).isLessThanOrEqualTo(limit);
             assertThat(backlog.bytes()).isEqualTo(bytes);
             backlog.remove(100);
             backlog.removeHoles(50);
             backlog.remove(249);
             assertThat(backlog.bytes()).isZero();
         }
+    }
+
+    /** All of this backlog's bytes are at its head, so two buckets would be enough to tell that they have left. */
+    @Test
+    void aMergedQueueAcceptsSendsAgainOnceItsLargeMessagesAreTaken() {
+        var state = new QueueState();
+        apply(state, new Command.Configure("q", Map.of(Setting.MAX_BYTES, 1_050_000L)));
+        apply(state, new Command.SendAll("q", Collections.nCopies(10, message(100_000, 1))));
+        apply(state, new Command.SendAll("q", Collections.nCopies(990, message(10, 1))));
+
+        apply(state, new MergeBuckets("any", MergeBuckets.MIN_LIMIT));
+        apply(state, new Command.Take("q", 10, 0, false));
+        apply(state, new Command.SendAll("q", List.of(message(100_000, 1))));
+
+        assertThat(state.stats("q").depth())
+                .as("with 9,900 bytes waiting, the queue counts %d", state.stats("q").bytes())
+                .isEqualTo(991);
     }
 
     /** A queue whose consumers have caught up may never be quite empty. */
