@@ -77,14 +77,16 @@ final class Capacity {
             return;
         }
         boolean checking = watch.isChecking(); // first, because the check may end meanwhile
-        if (sampledChecks != watch.checks()) {
+        boolean measured = sampledChecks != watch.checks();
+        if (measured) {
             sampledChecks = watch.checks();
             disk.setLogBytes(env.log().diskBytes());
             disk.setLayout(
                     watch.stats().watermarkBytes(), env.log().options().segmentBytes() + watch.missingSpareBytes());
             disk.onSpace(env.self().incarnation(), diskSpace(), beforeCheck);
         }
-        if (!checking) {
+        // After a slow check, the next one has begun in this tick, so no tick is without one.
+        if (!checking || measured) {
             beforeCheck = disk.totals();
         }
         if (now - refreshAt >= 0) {

@@ -11,6 +11,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -20,6 +21,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.command.SendingCommand.SendEach;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.call.ClientSession;
@@ -163,6 +165,46 @@ class CapacityScenariosTest {
         scenario.advance(2);
         assertThat(refusal(new Command.Send("other", body(1_000, null, null)))).isNull();
         assertEveryMemberNames("queue q takes");
+    }
+
+    @Test
+    void resultsInFlightStopBeforeTheWatermark() {
+        useSmallDisks();
+        apply(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 600_000L)));
+        scenario.advance(2);
+        List<Command> acks = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            apply(new Command.Send("q", body(8, null, null)));
+            var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 600_000, 7));
+            var ack = new DeliveryCommand.Ack(
+                    "q", leased.queueUid(), List.of(new Delivery(leased.firstId(), leased.entry())));
+            acks.add(new AckWithResults(ack, List.of(0), List.of(body(SPACE / 40, null, null))));
+        }
+
+        acks.stream().map(ack -> submit(scenario.leader(), ack)).toList().forEach(scenario::awaitResult);
+        scenario.advance(2);
+
+        assertThat(refusal(new Command.Send("other", body(1_000, null, null)))).isNull();
+        assertThat(scenario.leader().core.capacity.usages.of("q").resultDisk()).isGreaterThan(SPACE * 3 / 4);
+    }
+
+    /** Each measurement of the free space takes longer than their interval, so one is always in progress. */
+    @Test
+    void slowMeasurementsDoNotCountMessagesTwice() {
+        useSmallDisks();
+
+        for (int sent = 0; sent < 28; sent++) {
+            scenario.nodes.members.forEach(member -> member.diskBusyUntil = Long.MAX_VALUE);
+            scenario.advance(1);
+            assertThat(refusal(new Command.Send("q", body(SPACE / 40, null, null))))
+                    .as("with %d of 40 parts of the space used", sent)
+                    .isNull();
+            for (SimulatedMember member : scenario.nodes.members) {
+                while (!member.diskTasks.isEmpty()) {
+                    member.diskTasks.remove().run();
+                }
+            }
+        }
     }
 
     @Test

@@ -85,7 +85,7 @@ public final class Growth {
         } else if (command.needsDiskSpace()) {
             growth.addBodies(command, queues);
         } else {
-            return command.bodies() > 0 ? growth : NONE;
+            return submitted.bodies() > 0 ? growth : NONE; // results are not among the bodies of the ack
         }
 
         // Any tenant may be new to any queue, but no more of them than there are messages.
