@@ -60,6 +60,11 @@ public record AckWithResults(
                 ack, IntStream.range(0, ack.deliveries().size()).boxed().toList(), List.of(), true);
     }
 
+    /** Whether a command, which may be that of a client, carries results. */
+    public static boolean hasResults(Command command) {
+        return command.bodies() > command.unwrap().bodies();
+    }
+
     /** Returns the command without its results, if it has any, for a disk that has no space for them. */
     public static Command withoutResults(Command command) {
         if (command instanceof ClientCommand client && client.command() instanceof AckWithResults inner) {

@@ -5,6 +5,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -68,8 +69,14 @@ final class Admission {
         return writes && view.disks().full() ? watch.diskFullException() : null;
     }
 
-    /** Queues a call for its batch. At the watermark a send is refused before that, because batches may be stuck. */
+    /**
+     * Queues a call for its batch. At the watermark a send is refused before that, because batches may be stuck. An ack loses its
+     * results, which could use up the space that draining needs.
+     */
     void submit(Submission call, ReplicaView.Disks disks) {
+        if (disks.storageFull() && AckWithResults.hasResults(call.command())) {
+            call.restrictTo(AckWithResults.withoutResults(call.command()), call.growth());
+        }
         if (disks.storageFull() && call.command().needsDiskSpace() && !isRetry(call)) {
             refuse(
                     call,

@@ -7,8 +7,6 @@ import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.backend.QueueBackend.Messages;
-import io.raftqueue.internal.command.AckWithResults;
-import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -96,16 +94,6 @@ public final class ReplicaFacade {
 
     public boolean refusesSends(String queue) {
         return core.capacity.heap.refusesSends(queue);
-    }
-
-    /**
-     * Returns the command to submit in place of this one. On a nearly full disk an ack goes
-     * without its results, which could use up the space that draining needs.
-     */
-    public Command restrict(Command command) {
-        boolean isShort = command.bodies() > command.unwrap().bodies()
-                && (status.view().disks().storageFull() || core.capacity.disk.refusesResults(command.queue()));
-        return isShort ? AckWithResults.withoutResults(command) : command;
     }
 
     public boolean refusesSendsForDisk(String queue) {

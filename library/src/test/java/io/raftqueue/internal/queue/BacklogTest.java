@@ -270,7 +270,9 @@ class BacklogTest {
         apply(state, new Command.SendAll("q", List.of(message(100_000, 1))));
 
         assertThat(state.stats("q").depth())
-                .as("with 9,900 bytes waiting, the queue counts %d", state.stats("q").bytes())
+                .as(
+                        "with 9,900 bytes waiting, the queue counts %d",
+                        state.stats("q").bytes())
                 .isEqualTo(991);
     }
 

@@ -208,6 +208,24 @@ class CapacityScenariosTest {
     }
 
     @Test
+    void ackThatSendsIsNotRefusedForItsResult() {
+        useSmallDisks();
+        apply(new Command.Configure("source", Map.of(Setting.KEEP_OUTCOMES, 600_000L)));
+        apply(new Command.Send("source", body(8, null, null)));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 600_000, 7));
+        fill(() -> new Command.Send("q", body(20_000, null, null)));
+        var ack = new SendingCommand.AckAndSend(
+                "source",
+                leased.queueUid(),
+                new Delivery(leased.firstId(), leased.entry()),
+                List.of(new SendingCommand.TargetedSend("other", body(8, null, null))));
+
+        assertThat(refusal(new Command.Send("other", body(8, null, null)))).isNull();
+        assertThat(refusal(new AckWithResults(ack, List.of(0), List.of(body(200_000, null, null)))))
+                .isNull();
+    }
+
+    @Test
     void tenantWithFewLargeMessagesIsRefusedBeforeOneWithManySmallOnes() {
         useSmallDisks();
         apply(new Command.SendAll(

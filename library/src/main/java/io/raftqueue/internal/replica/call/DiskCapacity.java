@@ -59,7 +59,7 @@ public final class DiskCapacity {
     private long settledBytes;
 
     private long watermark;
-    private volatile long segmentBytes;
+    private volatile long preallocationBytes;
 
     private volatile long remaining = UNLIMITED;
     private volatile long logBytes = UNLIMITED;
@@ -105,7 +105,7 @@ public final class DiskCapacity {
 
     private long roomOf(long held, long pending) {
         // On a disk of only a few segments, a whole one would be too large a part of the capacity.
-        long lastSegment = Math.min(segmentBytes, limit() / 4);
+        long lastSegment = Math.min(preallocationBytes, limit() / 4);
         return Math.max(
                 RULE.roomWithMargin(held, remaining - pending - lastSegment, limit()),
                 RULE.roomWhileTiny(held, remaining - pending, limit()));
@@ -125,9 +125,9 @@ public final class DiskCapacity {
     }
 
     /** Sets the bytes that this node keeps free, and by how much its log may grow beyond what is appended. */
-    public void setLayout(long watermark, long segmentBytes) {
+    public void setLayout(long watermark, long preallocationBytes) {
         this.watermark = watermark;
-        this.segmentBytes = segmentBytes;
+        this.preallocationBytes = preallocationBytes;
     }
 
     public Totals totals() {
@@ -210,11 +210,6 @@ public final class DiskCapacity {
         return !shares.refuses(queue) && shares.refuses(queue, tenant);
     }
 
-    /** Whether the results of this queue alone have used up a share. Thread-safe. */
-    public boolean refusesResults(String queue) {
-        return roomOf(usages.of(queue).resultDisk(), 0) == 0;
-    }
-
     /**
      * Whether the error texts and the progress of this queue alone have used up a share. They may be a hundred times as large
      * as the messages that were admitted.
@@ -230,12 +225,13 @@ public final class DiskCapacity {
 
     /** Returns the command to submit in place of this one, without results or an error text that have no room. */
     public Command restrict(Command submitted, Growth growth) {
-        if (growth.disk.bytes > 0 || submitted.bodies() == 0) {
+        boolean hasResults = AckWithResults.hasResults(submitted);
+        if (!hasResults && (growth.disk.bytes > 0 || submitted.bodies() == 0)) {
             return submitted;
         }
-        long bytes = CommandCodec.encodedSize(submitted);
-        if (submitted.bodies() > submitted.unwrap().bodies()
-                && roomOf(usages.of(submitted.queue()).resultDisk(), shares.pending()) < bytes) {
+        long bytes = CommandCodec.encodedSize(submitted) - growth.disk.bytes;
+        if (hasResults
+                && roomOf(usages.of(submitted.queue()).resultDisk(), shares.pending() + growth.disk.bytes) < bytes) {
             return AckWithResults.withoutResults(submitted);
         }
         if (submitted.unwrap() instanceof DeliveryCommand.Nack nack

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.call;
 
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -38,7 +39,7 @@ public final class Growth {
 
     final Demand heap = new Demand();
 
-    /** Its bytes are the encoded size of the command, or 0 if it stores no new message. */
+    /** Its bytes are the encoded size of the command without results, or 0 if it stores no new message. */
     final Demand disk = new Demand();
 
     /** The results, error texts and progress that {@link #disk} does not include. Set at admission, which may drop them. */
@@ -85,7 +86,7 @@ public final class Growth {
         } else if (command.needsDiskSpace()) {
             growth.addBodies(command, queues);
         } else {
-            return submitted.bodies() > 0 ? growth : NONE; // results are not among the bodies of the ack
+            return submitted.bodies() > 0 ? growth : NONE;
         }
 
         // Any tenant may be new to any queue, but no more of them than there are messages.
@@ -93,8 +94,12 @@ public final class Growth {
                 * Math.min(
                         (long) growth.namedTenants() * growth.heap.queues.size(),
                         growth.heap.bytes / (MESSAGE_BYTES + TENANT_BYTES));
-        growth.disk.bytes = growth.disk.queues.isEmpty() ? 0 : CommandCodec.encodedSize(submitted);
-        growth.isPlainSend = growth.disk.bytes > 0 && growth.heap.bytes == 0 && growth.newQueues.isEmpty();
+        growth.disk.bytes =
+                growth.disk.queues.isEmpty() ? 0 : CommandCodec.encodedSize(AckWithResults.withoutResults(submitted));
+        growth.isPlainSend = growth.disk.bytes > 0
+                && growth.heap.bytes == 0
+                && growth.newQueues.isEmpty()
+                && !AckWithResults.hasResults(submitted);
         return growth;
     }
 

@@ -241,8 +241,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
-    public CompletableFuture<Result> submit(Command submitted, long deadlineNanos, Consumer<@Nullable Result> late) {
-        Command command = core.restrict(submitted);
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         Growth growth = Growth.of(command, core::queueStats);
         Submission call = submission(command, growth, late, deadlineNanos);
         if (admit(call, core.rejection(true))) {
@@ -261,8 +260,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         List<CompletableFuture<Result>> results = new ArrayList<>(commands.size());
         List<Submission> admitted = new ArrayList<>(commands.size());
         try {
-            for (Command submitted : commands) {
-                Command command = core.restrict(submitted);
+            for (Command command : commands) {
                 Growth growth = Growth.of(command, core::queueStats);
                 Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
                 results.add(call.caller);
