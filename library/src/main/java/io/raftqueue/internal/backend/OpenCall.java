@@ -85,6 +85,11 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         this.since = since;
     }
 
+    /** Whether it carries messages, results, progress or an error text. The answer never changes. */
+    protected boolean hasBodies() {
+        return false;
+    }
+
     /** Called by {@link OpenCalls}, which has counted this call. */
     void admittedBy(OpenCalls calls) {
         owner = calls;

@@ -28,7 +28,7 @@ public final class OpenCalls {
     /** The calls that add nothing to the state, such as acks and takes, may exceed both limits by this part. */
     private static final int RESERVE_DIVISOR = 8;
 
-    /** The heap that one of those calls takes while it waits. */
+    /** The heap that one of those calls takes while it waits, besides its encoded size. */
     private static final long SMALL_CALL_BYTES = 400;
 
     static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
@@ -51,8 +51,8 @@ public final class OpenCalls {
     /** The heap of the waiting calls that add nothing to the state. */
     private final AtomicLong smallCallBytes = new AtomicLong();
 
-    /** What those calls carry besides, such as results. It has its own limit, so that plain acks are still admitted. */
-    private final AtomicLong carriedBytes = new AtomicLong();
+    /** Likewise of those with bodies, such as results. They have their own reserve, so that plain acks are still admitted. */
+    private final AtomicLong resultCallBytes = new AtomicLong();
 
     /**
      * @param heap accounts for the heap usage of queued calls
@@ -101,26 +101,25 @@ public final class OpenCalls {
     }
 
     private boolean tryReserveSmallCall(OpenCall<?> call) {
-        long reserve = heap.budget().limits().callsInFullHeap();
-        boolean usedUp = smallCallBytes.get() >= reserve || (carriedBy(call) > 0 && carriedBytes.get() >= reserve / 2);
-        if (usedUp && heap.budget().free() <= 0) {
+        long reserve = heap.budget().limits().callsInFullHeap() / (call.hasBodies() ? 2 : 1);
+        if (accountOf(call).get() >= reserve && heap.budget().free() <= 0) {
             return false;
         }
         charge(call, 1);
         return true;
     }
 
-    private static long carriedBy(OpenCall<?> call) {
-        return call.size > SMALL_CALL_BYTES ? call.size : 0;
+    private AtomicLong accountOf(OpenCall<?> call) {
+        return call.hasBodies() ? resultCallBytes : smallCallBytes;
     }
 
     private void charge(OpenCall<?> call, int sign) {
         if (call.heap > 0) {
             heap.add(sign * call.heap);
         } else {
-            smallCallBytes.addAndGet(sign * SMALL_CALL_BYTES);
-            carriedBytes.addAndGet(sign * carriedBy(call));
-            heap.add(sign * (SMALL_CALL_BYTES + carriedBy(call)));
+            long bytes = sign * (SMALL_CALL_BYTES + (long) call.size);
+            accountOf(call).addAndGet(bytes);
+            heap.add(bytes);
         }
     }
 

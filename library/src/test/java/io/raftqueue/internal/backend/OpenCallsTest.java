@@ -8,13 +8,16 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.Growth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,6 +96,50 @@ class OpenCallsTest {
 
         assertThat(admitted * result.size()).isLessThan(budget.heap());
         assertThat(ofSmallHeap.admit(large(10))).as("a plain ack").isTrue();
+    }
+
+    @Test
+    void resultsOfWaitingAcksThatSendFitIntoTheHeap() {
+        var budget = new HeapBudget(128 << 20);
+        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
+        var next = new SendingCommand.TargetedSend("next", new MessageBody(new byte[8], "", Map.of(), 1, null));
+        var ack = new AckWithResults(
+                new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), List.of(next)),
+                List.of(0),
+                List.of(result));
+
+        long admitted = Stream.generate(() -> new Submission(
+                        ack, Growth.of(ack, queue -> null), new CompletableFuture<>(), late -> {}, DEADLINE, 0))
+                .takeWhile(ofSmallHeap::admit)
+                .count();
+
+        assertThat(admitted * result.size()).isLessThan(budget.heap());
+    }
+
+    @Test
+    void waitingResultsLeaveTheReserveToAPlainAckOfManyMessages() {
+        var budget = new HeapBudget(128 << 20);
+        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var withResult = new AckWithResults(
+                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
+                List.of(0),
+                List.of(new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null)));
+        var plain = new DeliveryCommand.Ack(
+                "other",
+                2,
+                LongStream.rangeClosed(1, 500)
+                        .mapToObj(id -> new DeliveryCommand.Delivery(id, 1))
+                        .toList());
+        Stream.generate(() -> new Submission(withResult, new CompletableFuture<>(), late -> {}, DEADLINE, 0))
+                .takeWhile(ofSmallHeap::admit)
+                .forEach(call -> {});
+
+        var call = new Submission(plain, new CompletableFuture<>(), late -> {}, DEADLINE, 0);
+
+        assertThat(ofSmallHeap.admit(call))
+                .as("a plain ack of %d bytes", call.size)
+                .isTrue();
     }
 
     @Test

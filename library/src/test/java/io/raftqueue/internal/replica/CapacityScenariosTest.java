@@ -225,6 +225,28 @@ class CapacityScenariosTest {
                 .isNull();
     }
 
+    /** Together, their results are larger than a log entry can be. */
+    @Test
+    @Tag("gate")
+    void acksThatSendAreSplitIntoBatchesByTheSizeOfTheirResults() {
+        List<Command> acks = new ArrayList<>();
+        MessageBody result = body(1_000_000, null, null);
+        for (int i = 0; i < 70; i++) {
+            apply(new Command.Send("source", body(8, null, null)));
+            var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 600_000, 7));
+            var ack = new SendingCommand.AckAndSend(
+                    "source",
+                    leased.queueUid(),
+                    new Delivery(leased.firstId(), leased.entry()),
+                    List.of(new SendingCommand.TargetedSend("other", body(8, null, null))));
+            acks.add(new AckWithResults(ack, List.of(0), List.of(result)));
+        }
+
+        acks.stream().map(ack -> submit(scenario.leader(), ack)).toList().forEach(scenario::awaitResult);
+
+        assertThat(scenario.leader().core.state().stats("other").depth()).isEqualTo(70);
+    }
+
     @Test
     void tenantWithFewLargeMessagesIsRefusedBeforeOneWithManySmallOnes() {
         useSmallDisks();

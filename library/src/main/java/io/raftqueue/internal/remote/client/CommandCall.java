@@ -39,10 +39,15 @@ final class CommandCall extends OpenCall<Result> {
 
     private CommandCall(
             Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline, long now) {
-        // Results do not count, because they must not cause the rejection of their acks.
+        // An ack with results is no send, so it may use the reserve of a full heap.
         super(new CallFuture<>(), late, size, command.unwrap().bodies() > 0 ? size : 0, true, deadline, now);
         this.command = command;
         this.responseBytes = responseBytes;
+    }
+
+    @Override
+    protected boolean hasBodies() {
+        return command.bodies() > 0;
     }
 
     boolean isSend() {

@@ -6,6 +6,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
+import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
@@ -120,7 +121,9 @@ public final class ClientSession {
                 long since) {
             this(
                     command,
-                    growth.disk.bytes > 0 ? (int) growth.disk.bytes : CommandCodec.encodedSize(command),
+                    growth.disk.bytes > 0 && !AckWithResults.hasResults(command)
+                            ? (int) growth.disk.bytes
+                            : CommandCodec.encodedSize(command),
                     growth,
                     caller,
                     late,
@@ -154,6 +157,11 @@ public final class ClientSession {
             this.capability = CommandCodec.capability(command);
             this.growth = growth;
             this.namesLeases = VersionGate.namesLeases(command);
+        }
+
+        @Override
+        protected boolean hasBodies() {
+            return stores;
         }
 
         @Override
