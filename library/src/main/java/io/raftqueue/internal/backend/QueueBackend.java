@@ -156,6 +156,12 @@ public interface QueueBackend extends AutoCloseable {
         return queueStats(queue);
     }
 
+    /** Like {@link #queueStats}, but they include every change that has completed through this backend. */
+    default CompletableFuture<@Nullable ReplicatedQueueStats> queueStatsAfterOwnChanges(
+            String queue, long deadlineNanos) {
+        return CompletableFuture.completedFuture(queueStats(queue));
+    }
+
     /** The queues that {@linkplain ReplicatedQueueStats#feeds feed} this one, as applied here. A client gets those that it may browse. */
     default CompletableFuture<List<ReplicatedQueueStats>> sources(String queue, long deadlineNanos) {
         return CompletableFuture.completedFuture(

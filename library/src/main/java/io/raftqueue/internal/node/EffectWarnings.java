@@ -163,9 +163,7 @@ final class EffectWarnings {
     }
 
     private CompletableFuture<@Nullable ReplicatedQueueStats> stats(String queue) {
-        CompletableFuture<?> known =
-                node.backend.cachedQueueStats(queue) != null ? none() : node.backend.readBarrier(queue, deadline());
-        return known.<@Nullable ReplicatedQueueStats>thenApply(upToDate -> node.backend.cachedQueueStats(queue));
+        return node.backend.queueStatsAfterOwnChanges(queue, deadline());
     }
 
     private long deadline() {

@@ -428,6 +428,14 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         return queues.stats(queue);
     }
 
+    /** The cache is not enough: it prefers the later of two requests, which a server may have executed first. */
+    @Override
+    public CompletableFuture<@Nullable ReplicatedQueueStats> queueStatsAfterOwnChanges(
+            String queue, long deadlineNanos) {
+        return readBarrier(queue, deadlineNanos)
+                .<@Nullable ReplicatedQueueStats>thenApply(upToDate -> queues.stats(queue));
+    }
+
     @Override
     public CompletableFuture<List<ReplicatedQueueStats>> sources(String queue, long deadlineNanos) {
         return !supports(Feature.SOURCES)
