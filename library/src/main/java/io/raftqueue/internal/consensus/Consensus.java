@@ -220,6 +220,15 @@ public final class Consensus {
     }
 
     /**
+     * Reports that a leader is alive although it does not replicate to this server, which it has removed. A campaign would be
+     * futile, so the next one waits for an election timeout.
+     */
+    public void postponeElection(long now) {
+        server.now = now;
+        server.election.restartTimer();
+    }
+
+    /**
      * Reports that the connection to a peer was lost. If the peer is the leader, this server campaigns soon. A leader
      * steps down soon unless enough peers reconnect.
      */

@@ -367,7 +367,10 @@ public final class Membership {
 
     private void onAdminResponse(UUID from, AdminResponse response, long now) {
         if (response.requestId() == MembershipRequests.SELF_JOIN_REQUEST_ID) {
-            removedBy = response.outcome() == AdminResponse.Status.UNKNOWN_MEMBER ? from : removedBy;
+            if (response.outcome() == AdminResponse.Status.UNKNOWN_MEMBER) {
+                removedBy = from;
+                consensus.postponeElection(now);
+            }
             cluster.onJoinResponse(response, now);
         } else {
             requests.onResponse(response);

@@ -10,6 +10,7 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
+import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.PowerCut;
 import io.raftqueue.internal.membership.MembershipRequests;
@@ -175,6 +176,39 @@ class ClusterIdentityTest {
         node.receiveFromLeader(
                 restarted, new AppendRequest(1, 3, 1, 4, 0, List.of(IsolatedCore.configuration(4, true))));
         assertThat(node.status(restarted).removed()).as("added again").isFalse();
+    }
+
+    /** The leader no longer replicates to it, so its log never shows that the removal is committed. */
+    @Test
+    void removedVoterCampaignsOnlyWhileNoLeaderRejectsIt() {
+        ReplicaCore core = node.start(new Begin.Join("app1:3001"));
+        var entries = List.of(IsolatedCore.voters(1), IsolatedCore.configuration(2, false));
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, entries));
+        node.advance(core, 3_000);
+        assertThat(preVoteRequests()).isPositive();
+
+        for (int second = 0; second < 5; second++) {
+            node.receive(
+                    core,
+                    new AdminResponse(
+                            MembershipRequests.SELF_JOIN_REQUEST_ID,
+                            AdminResponse.Status.UNKNOWN_MEMBER,
+                            "node02 was removed"));
+            node.advance(core, 980);
+        }
+        assertThat(preVoteRequests()).isZero();
+
+        node.advance(core, 2_000);
+        assertThat(preVoteRequests()).isPositive();
+    }
+
+    private long preVoteRequests() {
+        long requests = node.sentMessages.stream()
+                .filter(sent -> sent instanceof PeerMessage.Consensus raft
+                        && raft.envelope().message() instanceof PreVoteRequest)
+                .count();
+        node.sentMessages.clear();
+        return requests;
     }
 
     @Test
