@@ -101,7 +101,8 @@ public final class OpenCalls {
     }
 
     private boolean tryReserveSmallCall(OpenCall<?> call) {
-        long reserve = heap.budget().limits().callsInFullHeap() / (call.hasBodies() ? 2 : 1);
+        MemoryLimits limits = heap.budget().limits();
+        long reserve = call.hasBodies() ? limits.callsWithBodiesInFullHeap() : limits.callsInFullHeap();
         if (accountOf(call).get() >= reserve && heap.budget().free() <= 0) {
             return false;
         }

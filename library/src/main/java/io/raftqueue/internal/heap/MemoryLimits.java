@@ -120,6 +120,11 @@ public record MemoryLimits(long heap) {
         return heap / 32;
     }
 
+    /** Like {@link #callsInFullHeap} for those with results or progress, which must not crowd out the others. */
+    public long callsWithBodiesInFullHeap() {
+        return heap / 64;
+    }
+
     /** See {@link LargeBatches}. It leaves room for a second copy of each, and for the node itself. */
     public long largeBatches() {
         return Math.max(0, heap - 48 * MIB) / 2;

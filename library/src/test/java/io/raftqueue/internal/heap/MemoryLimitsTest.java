@@ -31,6 +31,7 @@ class MemoryLimitsTest {
             "httpBodies",
             "connectionsInFullHeap",
             "callsInFullHeap",
+            "callsWithBodiesInFullHeap",
             "largeBatches",
             "largestBatch");
 
