@@ -15,6 +15,9 @@ public record ShareRule(int factor) {
     /** Above the limit on queues, so that equal queues which fill a resource together do not count as tiny. */
     private static final int TINY_DIVISOR = 16_384;
 
+    /** In a resource of any size, the margin admits a first message with the tables that it creates. */
+    private static final long MIN_MARGIN_STEP = 8 << 10;
+
     public ShareRule {
         if (factor < 1) {
             throw new IllegalArgumentException("the factor must be at least 1, but is " + factor);
@@ -42,13 +45,15 @@ public record ShareRule(int factor) {
     }
 
     /**
-     * Like {@link #room}, but the last 1/64 of the resource is only for users that hold next to nothing. Thousands of equal
-     * users would otherwise leave less than a measured resource fluctuates.
+     * Like {@link #room}, but the last 1/64 of the resource is only for users that hold next to nothing, and that ask for
+     * next to nothing. Thousands of equal users would otherwise leave less than a measured resource fluctuates.
      *
-     * @param capacity the size of the whole resource
+     * @param capacity the size of the whole resource, in bytes
      */
     public long roomWithMargin(long held, long remaining, long capacity) {
-        return room(held, held <= capacity / TINY_DIVISOR ? remaining : remaining - capacity / MARGIN_DIVISOR);
+        long tiny = capacity / TINY_DIVISOR;
+        long inMargin = held <= tiny ? Math.min(room(held, remaining), Math.max(tiny, MIN_MARGIN_STEP)) : 0;
+        return Math.max(room(held, remaining - capacity / MARGIN_DIVISOR), inMargin);
     }
 
     /** Like {@link #room}, for a part of the resource that is only for users that hold next to nothing even after they have grown. */

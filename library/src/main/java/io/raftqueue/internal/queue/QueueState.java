@@ -293,6 +293,12 @@ public final class QueueState {
         return found == null ? null : TenantRules.usage(found, tenant, queues.sends().keys);
     }
 
+    /** Returns how many tenants have messages in a queue, or how many have keys there if those are more. */
+    public int tenantCount(String queue) {
+        QueueData found = queues.find(queue);
+        return found == null ? 0 : TenantRules.count(found, queues.sends().keys);
+    }
+
     /** Returns the queues that were created, changed or deleted since the last call; at the first call, all queues. */
     public Set<String> pollChangedUsage() {
         return queues.pollChangedUsage();

@@ -61,6 +61,11 @@ final class TenantKeys {
         return row == null ? 0 : row.get(1);
     }
 
+    /** Keys without a tenant count as one tenant. */
+    int tenantCount() {
+        return totals.size();
+    }
+
     boolean hasTenants() {
         return size > count(NO_TENANT);
     }

@@ -141,6 +141,13 @@ final class TenantRules {
         return new TenantUsage(heap + keys.heapBytes(queue, name), logBytes);
     }
 
+    /** See {@link QueueState#tenantCount}. */
+    static int count(QueueData queue, IdempotencyKeys keys) {
+        Tenants tenants = queue.tracked.tenants();
+        TenantKeys withKeys = keys.tenants(queue);
+        return Math.max(tenants == null ? 0 : tenants.count(), withKeys == null ? 0 : withKeys.tenantCount());
+    }
+
     /** See {@link QueueState#leadingTenants}. */
     static List<String> leading(QueueData queue, IdempotencyKeys keys) {
         List<String> names = new ArrayList<>();

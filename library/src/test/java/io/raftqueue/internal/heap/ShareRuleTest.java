@@ -103,6 +103,10 @@ class ShareRuleTest {
             each++;
         }
 
-        assertThat(rule.roomWithMargin(0, capacity - 10_000 * each, capacity)).isBetween(capacity / 80, capacity / 64);
+        long remaining = capacity - 10_000 * each;
+        assertThat(remaining).isBetween(capacity / 80, capacity / 64);
+        assertThat(rule.roomWithMargin(0, remaining, capacity))
+                .as("a small step, so that a few large requests cannot take it all")
+                .isEqualTo(8 << 10);
     }
 }

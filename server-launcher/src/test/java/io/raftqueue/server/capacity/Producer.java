@@ -158,9 +158,9 @@ final class Producer {
         return ledger.backlogBytes(messages.bytesEach());
     }
 
-    /** Returns how many messages the average tenant has sent to the average target. */
+    /** Returns how many messages the average tenant has sent to the average queue that stores them. */
     long messagesPerTenant() {
-        return copies / fanOut / targets.size() / Math.max(1, shape.get(Size.TENANTS));
+        return copies / fanOut / targets.size() / Topology.types(shape) / Math.max(1, shape.get(Size.TENANTS));
     }
 
     @Override

@@ -31,7 +31,7 @@ public final class Growth {
     private static final long KEY_BYTES = 72;
 
     /** The name and the counts of a tenant that a queue does not have yet. */
-    private static final long NEW_TENANT_BYTES = 96;
+    static final long NEW_TENANT_BYTES = 96;
 
     // The first pages of a queue's tables, and of those of its tenants, which take as much as dozens of messages.
     private static final long TABLES_BYTES = 1_500;

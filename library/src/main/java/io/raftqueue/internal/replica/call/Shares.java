@@ -1,7 +1,6 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.command.QueueUsage;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.TenantUsage;
@@ -30,13 +29,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Shares {
     /** Less room than this fits no message of a tenant, so the queue is full for all of them. */
-    private static final long MIN_BYTES = Growth.MESSAGE_BYTES + Growth.TENANT_BYTES;
+    private static final long MIN_BYTES = Growth.MESSAGE_BYTES + Growth.TENANT_BYTES + Growth.NEW_TENANT_BYTES;
 
     /** A user is small while it holds less than this part of the average. */
     private static final int SMALL_DIVISOR = 4;
 
-    /** Small users may exceed their room by this part of what all hold, which is at most half of the {@link ShareRule}'s margin. */
-    private static final int OVERDRAFT_DIVISOR = 128;
+    /** Overdrafts are multiples of this part of what all hold, which is at most a quarter of the {@link ShareRule}'s margin. */
+    private static final int OVERDRAFT_DIVISOR = 256;
+
+    private static final int OVERDRAFT_OF_SMALL_QUEUE = 2;
+
+    /** The small queues may use up theirs together, and their small tenants must outlast that. */
+    private static final int OVERDRAFT_OF_SMALL_TENANT = 3;
 
     private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_REMEMBERED = 256;
@@ -134,7 +138,7 @@ final class Shares {
         var queue = new User(addressed, null);
         long held = heldBy(demand.queues) + pending(queue);
         Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
-        long room = resource.room(held, pending - overdraft(largest, held, tenant, demand.bytes), drains);
+        long room = resource.room(held, pending - overdraft(demand.queues, held, tenant, demand.bytes), drains);
         boolean tenantFull =
                 tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
         if (!tenantFull && demand.bytes <= room) {
@@ -161,20 +165,20 @@ final class Shares {
      * Large users stop just short of the limit, and growth that needs no admission, such as that of the log's index, takes the rest.
      * A small queue or tenant must outlast that. Thread-safe without a tenant.
      */
-    private long overdraft(String queue, long held, @Nullable Holding tenant, long more) {
-        long all = resource.heldByAll();
-        boolean small = isSmall(held + more, all, usages.all().size())
-                || (tenant != null && isSmall(tenant.bytes() + more, held, tenantCount(queue)));
-        return small ? resource.occupied() / OVERDRAFT_DIVISOR : 0;
+    private long overdraft(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
+        long unit = resource.occupied() / OVERDRAFT_DIVISOR;
+        if (tenant != null && isSmall(tenant.bytes() + more, held, tenantCount(queues))) {
+            return OVERDRAFT_OF_SMALL_TENANT * unit;
+        }
+        return isSmall(held + more, resource.heldByAll(), usages.all().size()) ? OVERDRAFT_OF_SMALL_QUEUE * unit : 0;
     }
 
     private static boolean isSmall(long own, long all, int users) {
         return own < all / Math.max(1, users) / SMALL_DIVISOR;
     }
 
-    private int tenantCount(String queue) {
-        ReplicatedQueueStats stats = usages.state().stats(queue);
-        return stats == null ? 0 : stats.deliveries().tenants();
+    private int tenantCount(Collection<String> queues) {
+        return queues.stream().mapToInt(usages.state()::tenantCount).max().orElse(0);
     }
 
     /** Whether the bytes would fit even if one tenant held everything. Then a command needs no lookup. */
@@ -267,9 +271,10 @@ final class Shares {
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */
     boolean refuses(String queue) {
         Refusal last = refusals.get(new User(queue, null));
-        long held = last == null ? heldBy(queue) : heldBy(last.queues());
+        List<String> queues = last == null ? List.of(queue) : last.queues();
+        long held = heldBy(queues);
         long bytes = last == null ? Growth.MESSAGE_BYTES : last.bytes();
-        return resource.room(held, -overdraft(queue, held, null, bytes), false) < bytes;
+        return resource.room(held, -overdraft(queues, held, null, bytes), false) < bytes;
     }
 
     /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
@@ -279,7 +284,7 @@ final class Shares {
         Holding holding = largestTenant(queue, queues, List.of(tenant));
         long held = heldBy(queues);
         long bytes = last == null ? MIN_BYTES : last.bytes();
-        long room = resource.room(held, -overdraft(queue, held, holding, bytes), false);
+        long room = resource.room(held, -overdraft(queues, held, holding, bytes), false);
         return tenantRoom(holding == null ? 0 : holding.bytes(), held, room) < bytes;
     }
 

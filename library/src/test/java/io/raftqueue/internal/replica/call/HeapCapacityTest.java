@@ -11,10 +11,12 @@ import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.PurgeTenant;
+import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -856,6 +859,79 @@ class HeapCapacityTest {
         assertThat(rejection(sendAs("new", 10))).isNull();
         assertThat(rejection(sendAs("large19", 1)).errorCause())
                 .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "q", "large19"));
+    }
+
+    @Test
+    void largeBatchesToEmptyQueuesLeaveTheMarginToSmallTenants() {
+        fillWithLabelsExcept(200_000);
+        fillWithTenants("q", 2, 100);
+
+        for (int queue = 1; queue < 12; queue++) {
+            Command batch = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(2_500, delayed()));
+            if (!isRejected(batch)) {
+                apply(batch);
+            }
+        }
+
+        assertThat(rejection(sendAs("new", 1))).isNull();
+        assertThat(rejection(keyed("idle0", 0))).isNull();
+    }
+
+    /** The topic holds the keys, and is the largest of the queues that a send grows. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void smallQueuesThatUseTheirOverdraftLeaveRoomForASmallTenant(boolean withKeys) {
+        apply(subscribe("t", subscriber("q", false)));
+        fillWithLabelsExcept(20_000);
+        int sent = 0;
+        for (long before = -1; before < serial; ) {
+            before = serial;
+            for (int tenant = 0; tenant < 8; tenant++) {
+                Command send = withKeys
+                        ? keyedAs("large" + tenant, sent++)
+                        : new SendingCommand.SendEach("t", List.of(ofTenant("large" + tenant)));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+            for (int queue = 0; queue < 12; queue++) {
+                Command send = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(8, delayed()));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+        }
+
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
+                .isNull();
+    }
+
+    /** Leaves these bytes beside the margin of a heap of 32 MB. Labels stand for the messages of many medium queues. */
+    private void fillWithLabelsExcept(long bytes) {
+        long heap = 32 << 20;
+        var usages = new QueueUsages(() -> this.state);
+        capacity = new HeapCapacity(new HeapBudget(heap), usages, () -> 0);
+        IntStream.range(0, 12).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
+        long belowMargin = heap / 16 * 11 / 64 * 63;
+        for (int label = 0; capacity.used() + usages.promisedHeap() < belowMargin - bytes; label++) {
+            var labels = Map.of("tag:" + label, "v".repeat(QueueMetadata.MAX_VALUE_LENGTH));
+            var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, null, labels, Set.of(), 0);
+            apply(new Command.Configure("medium" + label / 50, Map.of(), options));
+            capacity.refresh();
+        }
+    }
+
+    private void fillWithTenants(String queue, int tenants, int batchSize) {
+        for (long before = -1; before < serial; ) {
+            before = serial;
+            for (int tenant = 0; tenant < tenants; tenant++) {
+                Command send =
+                        new SendingCommand.SendEach(queue, Collections.nCopies(batchSize, ofTenant("large" + tenant)));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+        }
     }
 
     @Test
