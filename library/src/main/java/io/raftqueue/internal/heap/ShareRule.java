@@ -15,8 +15,8 @@ public record ShareRule(int factor) {
     /** Above the limit on queues, so that equal queues which fill a resource together do not count as tiny. */
     private static final int TINY_DIVISOR = 16_384;
 
-    /** In a resource of any size, the margin admits a first message with the tables that it creates. */
-    private static final long MIN_MARGIN_STEP = 8 << 10;
+    /** In a heap of any size, a step admits a first message with the tables that it creates. */
+    private static final long MIN_STEP_BYTES = 8 << 10;
 
     public ShareRule {
         if (factor < 1) {
@@ -45,15 +45,30 @@ public record ShareRule(int factor) {
     }
 
     /**
-     * Like {@link #room}, but the last 1/64 of the resource is only for users that hold next to nothing, and that ask for
-     * next to nothing. Thousands of equal users would otherwise leave less than a measured resource fluctuates.
+     * Like {@link #room}, but the last 1/64 of the resource is only for users that hold next to nothing. Thousands of equal
+     * users would otherwise leave less than a measured resource fluctuates.
      *
-     * @param capacity the size of the whole resource, in bytes
+     * @param capacity the size of the whole resource
      */
     public long roomWithMargin(long held, long remaining, long capacity) {
+        return room(held, held <= capacity / TINY_DIVISOR ? remaining : remaining - capacity / MARGIN_DIVISOR);
+    }
+
+    /**
+     * Like {@link #roomWithMargin}, but the second half of the margin is given out only in tiny steps, so that a few large requests
+     * of empty users cannot take it. It suits the heap, where a large request is a batch that can be split.
+     *
+     * @param capacity the size of the whole resource, in bytes
+     * @param overdraft how much of the margin this user may take even if it is not tiny
+     */
+    public long roomWithRationedMargin(long held, long remaining, long capacity, long overdraft) {
+        long margin = capacity / MARGIN_DIVISOR;
         long tiny = capacity / TINY_DIVISOR;
-        long inMargin = held <= tiny ? Math.min(room(held, remaining), Math.max(tiny, MIN_MARGIN_STEP)) : 0;
-        return Math.max(room(held, remaining - capacity / MARGIN_DIVISOR), inMargin);
+        if (held > tiny) {
+            return room(held, remaining - margin + overdraft);
+        }
+        long step = Math.min(room(held, remaining + overdraft), Math.max(tiny, MIN_STEP_BYTES));
+        return Math.max(step, room(held, remaining - margin + Math.max(overdraft, margin / 2)));
     }
 
     /** Like {@link #room}, for a part of the resource that is only for users that hold next to nothing even after they have grown. */

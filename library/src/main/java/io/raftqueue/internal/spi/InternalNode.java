@@ -198,15 +198,17 @@ public interface InternalNode extends RaftNode {
     /** Returns the warnings for subscriptions that have just been added, given the topic's earlier ones. It may block. */
     default List<String> subscriptionWarnings(String topic, List<SubscriptionStatus> before, List<Subscription> added) {
         List<String> warnings = new ArrayList<>();
+        List<CompletableFuture<List<String>>> ofSettings = new ArrayList<>();
         for (Subscription subscription : added) {
             before.stream()
                     .map(SubscriptionStatus::subscription)
                     .filter(earlier -> earlier.queue().equals(subscription.queue()))
                     .flatMap(earlier -> Stream.ofNullable(Effects.ofReplacing(earlier, subscription)))
                     .forEach(warnings::add);
-            warnings.addAll(settingWarnings(subscription.queue(), any -> true).join());
+            ofSettings.add(settingWarnings(subscription.queue(), any -> true));
         }
-        warnings.addAll(settingWarnings(topic, any -> true).join());
+        ofSettings.add(settingWarnings(topic, any -> true));
+        ofSettings.forEach(lookup -> warnings.addAll(lookup.join()));
         return warnings;
     }
 

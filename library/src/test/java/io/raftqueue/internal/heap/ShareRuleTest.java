@@ -8,6 +8,8 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("deterministic")
 class ShareRuleTest {
@@ -103,10 +105,24 @@ class ShareRuleTest {
             each++;
         }
 
-        long remaining = capacity - 10_000 * each;
-        assertThat(remaining).isBetween(capacity / 80, capacity / 64);
-        assertThat(rule.roomWithMargin(0, remaining, capacity))
-                .as("a small step, so that a few large requests cannot take it all")
+        assertThat(rule.roomWithMargin(0, capacity - 10_000 * each, capacity)).isBetween(capacity / 80, capacity / 64);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 500_000})
+    void largeRequestsOfEmptyUsersLeaveHalfOfARationedMargin(long overdraft) {
+        var rule = new ShareRule(2);
+        long capacity = 64_000_000;
+        long remaining = capacity;
+        while (rule.roomWithRationedMargin(0, remaining, capacity, overdraft) >= 10_000) {
+            remaining -= 10_000;
+        }
+
+        assertThat(remaining).isBetween(500_000L, 520_000L);
+        assertThat(rule.roomWithRationedMargin(0, remaining / 10, capacity, overdraft))
                 .isEqualTo(8 << 10);
+        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 0)).isZero();
+        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 750_000))
+                .isGreaterThan(150_000);
     }
 }

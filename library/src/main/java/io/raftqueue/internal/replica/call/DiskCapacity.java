@@ -98,8 +98,8 @@ public final class DiskCapacity {
 
         /** An ack that sends frees the space of its own message, so its targets count as half their size. */
         @Override
-        public long room(long held, long pending, boolean drains) {
-            return roomOf(drains ? held / 2 : held, pending);
+        public long room(long held, long pending, long overdraft, boolean drains) {
+            return roomOf(drains ? held / 2 : held, pending - overdraft);
         }
     }
 

@@ -275,18 +275,21 @@ public final class HeapCapacity implements AutoCloseable {
         }
 
         @Override
-        public long room(long held, long pending, boolean drains) {
-            return roomOfQueues(held, pending, drains);
+        public long room(long held, long pending, long overdraft, boolean drains) {
+            return roomOfQueues(held, pending, overdraft, drains);
         }
     }
 
-    /** Only tiny queues may use what is {@linkplain QueueUsages#promisedHeap promised}. */
     private long roomOfQueues(long held, long pending, boolean drains) {
-        long ceiling = limits.stateWithReserve();
+        return roomOfQueues(held, pending, 0, drains);
+    }
 
+    /** Only tiny queues may use what is {@linkplain QueueUsages#promisedHeap promised}. */
+    private long roomOfQueues(long held, long pending, long overdraft, boolean drains) {
+        long ceiling = limits.stateWithReserve();
         return Math.max(
-                roomBelow(unpromisedCeiling(), held, pending, drains),
-                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending, ceiling));
+                roomBelow(unpromisedCeiling(), held, pending, overdraft, drains),
+                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending + overdraft, ceiling));
     }
 
     /** In a heap that is small for its number of queues, half of what they leave remains for their content. */
@@ -295,15 +298,19 @@ public final class HeapCapacity implements AutoCloseable {
         return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
     }
 
-    private long roomBelow(long ceiling, long held, long pending, boolean drains) {
+    private long roomBelow(long ceiling, long held, long pending, long overdraft, boolean drains) {
         long limit = limitBelow(ceiling, drains);
         long used = state.used() + pending;
         long remaining = ceiling - used;
         long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
         long inReserve = Math.max(
-                QUEUES.roomWithMargin(held, remaining, limits.stateWithReserve()),
-                QUEUES.roomWithMargin(held, guaranteed, limits.stateWithReserve() / GUARANTEED_RESERVE_DIVISOR));
-        return Math.max(limit - used, inReserve);
+                QUEUES.roomWithRationedMargin(held, remaining, limits.stateWithReserve(), overdraft),
+                QUEUES.roomWithRationedMargin(
+                        held,
+                        guaranteed,
+                        limits.stateWithReserve() / GUARANTEED_RESERVE_DIVISOR,
+                        overdraft / GUARANTEED_RESERVE_DIVISOR));
+        return Math.max(limit - used + overdraft, inReserve);
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
@@ -497,7 +504,7 @@ public final class HeapCapacity implements AutoCloseable {
                 .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
                 .toList();
         if ((long) HeapUsage.QUEUE_BYTES * missing.size()
-                <= roomBelow(limits.stateWithReserve(), usage.fixed() + pending, shares.pending() + pending, true)) {
+                <= roomBelow(limits.stateWithReserve(), usage.fixed() + pending, shares.pending() + pending, 0, true)) {
             return null;
         }
         return new OverloadedException(

@@ -72,9 +72,10 @@ final class Shares {
          * Returns how much queues that hold so much may still add.
          *
          * @param pending what admitted commands are about to add
+         * @param overdraft see {@link Shares#overdraft}
          * @param drains whether the command helps to empty a queue, which may have a higher limit
          */
-        long room(long held, long pending, boolean drains);
+        long room(long held, long pending, long overdraft, boolean drains);
     }
 
     /** @param tenant null for the whole queue, and empty for its messages without a tenant */
@@ -138,7 +139,7 @@ final class Shares {
         var queue = new User(addressed, null);
         long held = heldBy(demand.queues) + pending(queue);
         Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
-        long room = resource.room(held, pending - overdraft(demand.queues, held, tenant, demand.bytes), drains);
+        long room = resource.room(held, pending, overdraft(demand.queues, held, tenant, demand.bytes), drains);
         boolean tenantFull =
                 tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
         if (!tenantFull && demand.bytes <= room) {
@@ -189,7 +190,7 @@ final class Shares {
     /** Must be called whenever the resource or its limit has changed. */
     void onMeasured() {
         long all = resource.heldByAll();
-        smallestRoom = tenantRoom(all, all, resource.room(all, 0, false));
+        smallestRoom = tenantRoom(all, all, resource.room(all, 0, 0, false));
     }
 
     private long tenantRoom(long ofTenant, long ofQueues, long room) {
@@ -265,7 +266,7 @@ final class Shares {
     }
 
     private boolean fitsEmptyQueue(Demand demand) {
-        return demand.bytes <= resource.room(0, pending, false);
+        return demand.bytes <= resource.room(0, pending, 0, false);
     }
 
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */
@@ -274,7 +275,7 @@ final class Shares {
         List<String> queues = last == null ? List.of(queue) : last.queues();
         long held = heldBy(queues);
         long bytes = last == null ? Growth.MESSAGE_BYTES : last.bytes();
-        return resource.room(held, -overdraft(queues, held, null, bytes), false) < bytes;
+        return resource.room(held, 0, overdraft(queues, held, null, bytes), false) < bytes;
     }
 
     /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
@@ -284,7 +285,7 @@ final class Shares {
         Holding holding = largestTenant(queue, queues, List.of(tenant));
         long held = heldBy(queues);
         long bytes = last == null ? MIN_BYTES : last.bytes();
-        long room = resource.room(held, -overdraft(queues, held, holding, bytes), false);
+        long room = resource.room(held, 0, overdraft(queues, held, holding, bytes), false);
         return tenantRoom(holding == null ? 0 : holding.bytes(), held, room) < bytes;
     }
 

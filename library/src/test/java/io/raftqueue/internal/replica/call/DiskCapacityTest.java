@@ -60,6 +60,18 @@ class DiskCapacityTest {
     }
 
     @Test
+    void anEmptyQueueAmongIdleOnesTakesALargeMessageFromTheMargin() {
+        capacity.refresh(List.of(MEMBER));
+        capacity.setLayout(0, 17L * PAYLOAD.length);
+        capacity.onSpace(MEMBER, 1_000L * PAYLOAD.length);
+        IntStream.range(0, 1_000).forEach(queue -> trySend("idle" + queue, null, new byte[1]));
+        List.of("q", "r", "s").forEach(queue -> fill(queue, null));
+
+        assertThat(trySend("s", null, PAYLOAD)).isFalse();
+        assertThat(trySend("idle0", null, new byte[256_000])).isTrue();
+    }
+
+    @Test
     void messagesThatSubscribersShareDoNotLetASmallQueueReachTheWatermark() {
         assertThat(fill("copies", null)).isEqualTo(1_000);
         capacity.setLogBytes(10L * PAYLOAD.length); // as if a hundred subscribers shared them

@@ -877,6 +877,21 @@ class HeapCapacityTest {
         assertThat(rejection(keyed("idle0", 0))).isNull();
     }
 
+    /** The first tables of ten queues take far more than a message, and the publisher cannot split its request. */
+    @Test
+    void aPublishToEmptySubscribersFitsIntoTheMargin() {
+        capacity = new HeapCapacity(new HeapBudget(32 << 20), new QueueUsages(() -> this.state), () -> 0);
+        apply(subscribe("t", 10));
+        IntStream.range(0, 200).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
+        for (int queue = 0; queue < 10; queue++) {
+            fillWithTenants("large" + queue, 1, 2_000);
+            fillWithTenants("large" + queue, 1, 50);
+        }
+
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
+                .isNull();
+    }
+
     /** The topic holds the keys, and is the largest of the queues that a send grows. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
