@@ -101,7 +101,7 @@ class SimulationMutantsTest {
                 "removes.set(i, queue.tracked.find(deliveries.get(i).id()) != null);",
                 "removes.set(i);"),
         REFUSED_ACK_STORES_ITS_RESULT(
-                "queue.StateModelTest#stateMatchesTheModelAndItsOwnSnapshot",
+                "queue.StateScriptsTest#everyCommandIsInAScript",
                 "queue/OutcomeRules",
                 "index >= 0 && queue.tracked.find(id) == null",
                 "index >= 0"),

@@ -26,9 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @EnabledOnOs(OS.LINUX)
 class SpringTutorialTest {
-    /** The shop's own classes and properties, and the dependencies that the tutorial does not ask for. */
+    /**
+     * The shop's own classes and properties, the library's tests, whose logging configuration would hide the start, and the
+     * dependencies that the tutorial does not ask for.
+     */
     private static final Pattern SHOP_ONLY = Pattern.compile(
-            "examples/spring-boot/target|(jdbc|spring-tx|actuator|boot-health|boot-micrometer|boot-transaction|boot-persistence)[^/]*\\.jar$");
+            "examples/spring-boot/target|test-classes$|-tests\\.jar$|(jdbc|spring-tx|actuator|boot-health|boot-micrometer|boot-transaction|boot-persistence)[^/]*\\.jar$");
 
     @TempDir
     Path directory;
