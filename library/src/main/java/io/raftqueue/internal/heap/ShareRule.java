@@ -56,19 +56,20 @@ public record ShareRule(int factor) {
 
     /**
      * Like {@link #roomWithMargin}, but the second half of the margin is given out only in tiny steps, so that a few large requests
-     * of empty users cannot take it. It suits the heap, where a large request is a batch that can be split.
+     * of empty users cannot take it. It suits the heap, where a request that is large for each queue can be split.
      *
      * @param capacity the size of the whole resource, in bytes
      * @param overdraft how much of the margin this user may take even if it is not tiny
+     * @param steps how many steps it may take at once, because it consists of that many queues
      */
-    public long roomWithRationedMargin(long held, long remaining, long capacity, long overdraft) {
+    public long roomWithRationedMargin(long held, long remaining, long capacity, long overdraft, int steps) {
         long margin = capacity / MARGIN_DIVISOR;
         long tiny = capacity / TINY_DIVISOR;
         if (held > tiny) {
             return room(held, remaining - margin + overdraft);
         }
-        long step = Math.min(room(held, remaining + overdraft), Math.max(tiny, MIN_STEP_BYTES));
-        return Math.max(step, room(held, remaining - margin + Math.max(overdraft, margin / 2)));
+        long rationed = Math.min(room(held, remaining + overdraft), steps * Math.max(tiny, MIN_STEP_BYTES));
+        return Math.max(rationed, room(held, remaining - margin + Math.max(overdraft, margin / 2)));
     }
 
     /** Like {@link #room}, for a part of the resource that is only for users that hold next to nothing even after they have grown. */

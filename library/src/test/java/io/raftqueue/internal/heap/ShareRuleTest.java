@@ -114,15 +114,16 @@ class ShareRuleTest {
         var rule = new ShareRule(2);
         long capacity = 64_000_000;
         long remaining = capacity;
-        while (rule.roomWithRationedMargin(0, remaining, capacity, overdraft) >= 10_000) {
+        while (rule.roomWithRationedMargin(0, remaining, capacity, overdraft, 1) >= 10_000) {
             remaining -= 10_000;
         }
 
         assertThat(remaining).isBetween(500_000L, 520_000L);
-        assertThat(rule.roomWithRationedMargin(0, remaining / 10, capacity, overdraft))
+        assertThat(rule.roomWithRationedMargin(0, remaining / 10, capacity, overdraft, 1))
                 .isEqualTo(8 << 10);
-        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 0)).isZero();
-        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 750_000))
+        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 0, 1))
+                .isZero();
+        assertThat(rule.roomWithRationedMargin(10_000, remaining, capacity, 750_000, 1))
                 .isGreaterThan(150_000);
     }
 }

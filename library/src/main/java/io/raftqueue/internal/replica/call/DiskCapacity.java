@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.ShareRule;
@@ -80,6 +81,12 @@ public final class DiskCapacity {
             return tenant.disk();
         }
 
+        @Override
+        public int tenantCount(String queue) {
+            ReplicatedQueueStats stats = usages.state().stats(queue);
+            return stats == null ? 0 : stats.deliveries().tenants();
+        }
+
         /** The subscribers of a topic share their messages in the log. */
         @Override
         public long together(long one, long other) {
@@ -98,8 +105,8 @@ public final class DiskCapacity {
 
         /** An ack that sends frees the space of its own message, so its targets count as half their size. */
         @Override
-        public long room(long held, long pending, long overdraft, boolean drains) {
-            return roomOf(drains ? held / 2 : held, pending - overdraft);
+        public long room(long held, long pending, Shares.Claim claim, boolean drains) {
+            return roomOf(drains ? held / 2 : held, pending - claim.overdraft());
         }
     }
 

@@ -265,6 +265,11 @@ public final class HeapCapacity implements AutoCloseable {
         }
 
         @Override
+        public int tenantCount(String queue) {
+            return usages.state().tenantCount(queue);
+        }
+
+        @Override
         public long together(long one, long other) {
             return one + other;
         }
@@ -275,21 +280,21 @@ public final class HeapCapacity implements AutoCloseable {
         }
 
         @Override
-        public long room(long held, long pending, long overdraft, boolean drains) {
-            return roomOfQueues(held, pending, overdraft, drains);
+        public long room(long held, long pending, Shares.Claim claim, boolean drains) {
+            return roomOfQueues(held, pending, claim, drains);
         }
     }
 
     private long roomOfQueues(long held, long pending, boolean drains) {
-        return roomOfQueues(held, pending, 0, drains);
+        return roomOfQueues(held, pending, Shares.Claim.NONE, drains);
     }
 
     /** Only tiny queues may use what is {@linkplain QueueUsages#promisedHeap promised}. */
-    private long roomOfQueues(long held, long pending, long overdraft, boolean drains) {
+    private long roomOfQueues(long held, long pending, Shares.Claim claim, boolean drains) {
         long ceiling = limits.stateWithReserve();
         return Math.max(
-                roomBelow(unpromisedCeiling(), held, pending, overdraft, drains),
-                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending + overdraft, ceiling));
+                roomBelow(unpromisedCeiling(), held, pending, claim, drains),
+                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending + claim.overdraft(), ceiling));
     }
 
     /** In a heap that is small for its number of queues, half of what they leave remains for their content. */
@@ -298,19 +303,21 @@ public final class HeapCapacity implements AutoCloseable {
         return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
     }
 
-    private long roomBelow(long ceiling, long held, long pending, long overdraft, boolean drains) {
+    private long roomBelow(long ceiling, long held, long pending, Shares.Claim claim, boolean drains) {
         long limit = limitBelow(ceiling, drains);
         long used = state.used() + pending;
         long remaining = ceiling - used;
         long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
         long inReserve = Math.max(
-                QUEUES.roomWithRationedMargin(held, remaining, limits.stateWithReserve(), overdraft),
+                QUEUES.roomWithRationedMargin(
+                        held, remaining, limits.stateWithReserve(), claim.overdraft(), claim.queues()),
                 QUEUES.roomWithRationedMargin(
                         held,
                         guaranteed,
                         limits.stateWithReserve() / GUARANTEED_RESERVE_DIVISOR,
-                        overdraft / GUARANTEED_RESERVE_DIVISOR));
-        return Math.max(limit - used + overdraft, inReserve);
+                        claim.overdraft() / GUARANTEED_RESERVE_DIVISOR,
+                        claim.queues()));
+        return Math.max(limit - used + claim.overdraft(), inReserve);
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
@@ -504,7 +511,12 @@ public final class HeapCapacity implements AutoCloseable {
                 .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
                 .toList();
         if ((long) HeapUsage.QUEUE_BYTES * missing.size()
-                <= roomBelow(limits.stateWithReserve(), usage.fixed() + pending, shares.pending() + pending, 0, true)) {
+                <= roomBelow(
+                        limits.stateWithReserve(),
+                        usage.fixed() + pending,
+                        shares.pending() + pending,
+                        Shares.Claim.NONE,
+                        true)) {
             return null;
         }
         return new OverloadedException(

@@ -57,6 +57,9 @@ final class Shares {
 
         long heldBy(TenantUsage tenant);
 
+        /** Returns how many tenants of a queue hold some of this resource. Only for the Raft thread. */
+        int tenantCount(String queue);
+
         /** Returns what two queues hold together, if one command grows both. */
         long together(long one, long other);
 
@@ -72,10 +75,19 @@ final class Shares {
          * Returns how much queues that hold so much may still add.
          *
          * @param pending what admitted commands are about to add
-         * @param overdraft see {@link Shares#overdraft}
          * @param drains whether the command helps to empty a queue, which may have a higher limit
          */
-        long room(long held, long pending, long overdraft, boolean drains);
+        long room(long held, long pending, Claim claim, boolean drains);
+    }
+
+    /**
+     * What entitles a command to the margin of a resource.
+     *
+     * @param overdraft see {@link Shares#overdraft}
+     * @param queues how many queues it grows
+     */
+    record Claim(long overdraft, int queues) {
+        static final Claim NONE = new Claim(0, 1);
     }
 
     /** @param tenant null for the whole queue, and empty for its messages without a tenant */
@@ -139,7 +151,7 @@ final class Shares {
         var queue = new User(addressed, null);
         long held = heldBy(demand.queues) + pending(queue);
         Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
-        long room = resource.room(held, pending, overdraft(demand.queues, held, tenant, demand.bytes), drains);
+        long room = resource.room(held, pending, claim(demand.queues, held, tenant, demand.bytes), drains);
         boolean tenantFull =
                 tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
         if (!tenantFull && demand.bytes <= room) {
@@ -162,6 +174,10 @@ final class Shares {
         return excess;
     }
 
+    private Claim claim(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
+        return new Claim(overdraft(queues, held, tenant, more), queues.size());
+    }
+
     /**
      * Large users stop just short of the limit, and growth that needs no admission, such as that of the log's index, takes the rest.
      * A small queue or tenant must outlast that. Thread-safe without a tenant.
@@ -179,7 +195,7 @@ final class Shares {
     }
 
     private int tenantCount(Collection<String> queues) {
-        return queues.stream().mapToInt(usages.state()::tenantCount).max().orElse(0);
+        return queues.stream().mapToInt(resource::tenantCount).max().orElse(0);
     }
 
     /** Whether the bytes would fit even if one tenant held everything. Then a command needs no lookup. */
@@ -190,7 +206,7 @@ final class Shares {
     /** Must be called whenever the resource or its limit has changed. */
     void onMeasured() {
         long all = resource.heldByAll();
-        smallestRoom = tenantRoom(all, all, resource.room(all, 0, 0, false));
+        smallestRoom = tenantRoom(all, all, resource.room(all, 0, Claim.NONE, false));
     }
 
     private long tenantRoom(long ofTenant, long ofQueues, long room) {
@@ -266,7 +282,7 @@ final class Shares {
     }
 
     private boolean fitsEmptyQueue(Demand demand) {
-        return demand.bytes <= resource.room(0, pending, 0, false);
+        return demand.bytes <= resource.room(0, pending, Claim.NONE, false);
     }
 
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */
@@ -275,7 +291,7 @@ final class Shares {
         List<String> queues = last == null ? List.of(queue) : last.queues();
         long held = heldBy(queues);
         long bytes = last == null ? Growth.MESSAGE_BYTES : last.bytes();
-        return resource.room(held, 0, overdraft(queues, held, null, bytes), false) < bytes;
+        return resource.room(held, 0, claim(queues, held, null, bytes), false) < bytes;
     }
 
     /** Like {@link #refuses(String)} for a tenant, whose queue may still accept the sends of others. */
@@ -285,7 +301,7 @@ final class Shares {
         Holding holding = largestTenant(queue, queues, List.of(tenant));
         long held = heldBy(queues);
         long bytes = last == null ? MIN_BYTES : last.bytes();
-        long room = resource.room(held, 0, overdraft(queues, held, holding, bytes), false);
+        long room = resource.room(held, 0, claim(queues, held, holding, bytes), false);
         return tenantRoom(holding == null ? 0 : holding.bytes(), held, room) < bytes;
     }
 

@@ -880,14 +880,19 @@ class HeapCapacityTest {
     /** The first tables of ten queues take far more than a message, and the publisher cannot split its request. */
     @Test
     void aPublishToEmptySubscribersFitsIntoTheMargin() {
-        capacity = new HeapCapacity(new HeapBudget(32 << 20), new QueueUsages(() -> this.state), () -> 0);
         apply(subscribe("t", 10));
-        IntStream.range(0, 200).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
-        for (int queue = 0; queue < 10; queue++) {
-            fillWithTenants("large" + queue, 1, 2_000);
-            fillWithTenants("large" + queue, 1, 50);
+        fillWithLabelsExcept(200_000);
+        fillWithTenants("q", 2, 100);
+        for (int tenant = 0; !isRejected(sendAs("small" + tenant, 20)); tenant++) {
+            apply(sendAs("small" + tenant, 20));
+        }
+        for (int queue = 0; queue < 12; queue++) {
+            fillWithTenants("idle" + queue, 1, 100);
         }
 
+        assertThat(isRejected(new SendingCommand.SendEach("s0", Collections.nCopies(1_500, delayed()))))
+                .as("a batch of the same size")
+                .isTrue();
         assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
                 .isNull();
     }
