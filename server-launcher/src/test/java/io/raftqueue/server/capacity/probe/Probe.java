@@ -49,6 +49,8 @@ public final class Probe {
         COUNT_REQUESTS,
         /** Writes a snapshot, and reclaims space without the usual pauses. Returns the size of the state. */
         COMPACT,
+        /** Like {@link #COMPACT}, but waits until no member needs the log. Otherwise part of the work is done seconds later. */
+        COMPACT_FULLY,
         /** Limits the data directory to this many bytes. */
         LIMIT_DISK,
         /** Holds this many bytes of the heap. */
@@ -109,6 +111,7 @@ public final class Probe {
             case COUNT_WORK -> countWork(number);
             case COUNT_REQUESTS -> Map.of("requests", (long) http.inFlightCount(), "connections", chargedConnections());
             case COMPACT -> compact();
+            case COMPACT_FULLY -> compactFully();
             case LIMIT_DISK -> limitDisk(number);
             case OCCUPY -> occupy(number);
             case SKIP_TIME -> skipTime(number);
@@ -181,6 +184,24 @@ public final class Probe {
     private Map<String, Long> compact() throws Exception {
         replica.readBarrier(deadline()).get();
         node.snapshot().get();
+        return reclaim();
+    }
+
+    private Map<String, Long> compactFully() throws Exception {
+        replica.readBarrier(deadline()).get();
+        node.snapshot().get();
+        long snapshotIndex = log.snapshotIndex();
+        Object reclaimer = ServerParts.read(log, "reclaimer");
+        for (long end = deadline(); (long) ServerParts.read(reclaimer, "retainedFrom") < snapshotIndex; ) {
+            if (System.nanoTime() - end >= 0) {
+                throw new IllegalStateException("a member of an idle cluster keeps lagging");
+            }
+            Thread.sleep(SETTLE_MILLIS);
+        }
+        return reclaim();
+    }
+
+    private Map<String, Long> reclaim() {
         for (int run = 0; run < RECLAIM_RUNS; run++) {
             log.reclaim();
         }
