@@ -54,8 +54,11 @@ public final class CommandCodec {
     /** The format level of the sixth release. */
     public static final int LEVEL_9 = 9;
 
-    /** The format level of 0.6.0, which may grow until that is released. */
+    /** The format level of the seventh release. */
     public static final int LEVEL_10 = 10;
+
+    /** The format level of 0.7.0, which may grow until that is released. */
+    public static final int LEVEL_11 = 11;
 
     /** The level that every release supports, and so the one to assume for an unknown member. */
     public static final int MIN_LEVEL = LEVEL_1;
@@ -64,7 +67,7 @@ public final class CommandCodec {
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),
                     Stream.of(Setting.values()).map(Setting::level))
-            .reduce(LEVEL_10, Math::max);
+            .reduce(LEVEL_11, Math::max);
 
     public static final int MAX_COMMANDS = 65_536;
 
