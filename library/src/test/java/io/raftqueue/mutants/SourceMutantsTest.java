@@ -49,13 +49,13 @@ class SourceMutantsTest {
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change(
                         "node/fetch/WaitingCallers",
-                        "handovers.putBack(messages, outside); // no caller",
+                        "inTransit.putBack(messages, outside); // no caller",
                         "messages.size(); // no caller")),
         A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change("node/fetch/Caller", "onWithdraw.run();", ""),
                 change("node/fetch/WaitingCallers", "if (!caller.isGone()) {", "if (caller != null) {"),
-                change("node/fetch/Handovers", "callers.leave(caller);", "")),
+                change("node/fetch/MessagesInTransit", "callers.leave(caller);", "")),
         FETCH_OVERTAKES_RETURNED_MESSAGES(
                 "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
                 change(
@@ -82,7 +82,7 @@ class SourceMutantsTest {
                         "")),
         FAILED_RETURN_IS_REPORTED_AS_NOT_TAKEN(
                 "node.PutBackTest#failedPutBackIsOutcomeUnknown",
-                change("node/fetch/Handovers", "recalled.add(caller);", "caller.failDecided(failure.get());")),
+                change("node/fetch/MessagesInTransit", "recalled.add(caller);", "caller.failDecided(failure.get());")),
         A_SECOND_CLOSE_RETURNS_AT_ONCE(
                 "node.PutBackTest#aSecondCloseWaitsForTheFirst",
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),

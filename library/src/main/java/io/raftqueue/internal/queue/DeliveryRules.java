@@ -138,19 +138,19 @@ final class DeliveryRules {
      * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
      * reach or that have been returned since, and dead-letters those that have no delivery left.
      */
-    private boolean mayDeliver(QueueData queue, Fetch fetch) {
+    private boolean mayDeliver(QueueData queue, DeliveryMode mode) {
         if (queue.setting(Setting.PAUSED) == 1) {
             return false;
         }
         while (true) {
-            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time, fetch);
-            if (!expired && !hasExhaustedHead(queue, fetch)) {
+            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time, mode);
+            if (!expired && !hasExhaustedHead(queue, mode)) {
                 return true;
             } else if (removedHeads == MAX_REMOVED_HEADS) {
                 return false;
             }
             removedHeads++;
-            TrackedMessage head = queue.trackedHead(fetch);
+            TrackedMessage head = queue.trackedHead(mode);
             if (head == null) {
                 expireRange(queue, 1);
             } else if (expired) {
@@ -161,8 +161,8 @@ final class DeliveryRules {
         }
     }
 
-    private static boolean hasExhaustedHead(QueueData queue, Fetch fetch) {
-        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead(fetch) : null;
+    private static boolean hasExhaustedHead(QueueData queue, DeliveryMode mode) {
+        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead(mode) : null;
         return head != null && isExhausted(queue, head);
     }
 
@@ -185,7 +185,7 @@ final class DeliveryRules {
                 take.maxBytes() > 0 && rules.has(Rule.RECORDS_SIZES) ? queue.tracked.limitTake(take.max()) : take.max(),
                 take.maxBytes(),
                 take.multiRun(),
-                Fetch.TAKE,
+                DeliveryMode.TAKE,
                 Integer.MAX_VALUE,
                 null,
                 run -> {
@@ -208,7 +208,7 @@ final class DeliveryRules {
         int max = Math.min(lease.max(), freeLeases(queue));
         LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease, time) : null;
         List<List<TrackedMessage>> fetched = new ArrayList<>(1);
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), Fetch.of(lease), mixesFrom(lease), inRuns, run -> {
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), DeliveryMode.of(lease), mixesFrom(lease), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
             fetched.add(messages);
             if (inRuns == null || inRuns.add(messages)) {
@@ -260,7 +260,7 @@ final class DeliveryRules {
             int max,
             long maxBytes,
             boolean multiRun,
-            Fetch fetch,
+            DeliveryMode mode,
             int mixesCountsFrom,
             @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
@@ -274,12 +274,12 @@ final class DeliveryRules {
         }
         long bytesLeft = maxBytes;
         int deliveries = 0;
-        for (int runs = 0; mayDeliver(queue, fetch) && messagesLeft > 0; runs++) {
+        for (int runs = 0; mayDeliver(queue, mode) && messagesLeft > 0; runs++) {
             HeadRun run = inRuns == null ? null : inRuns.continuation();
             long room = maxBytes == 0 ? Long.MAX_VALUE : bytesLeft;
             if (run == null || !mayFollow(run, deliveries, mixesFrom, room)) {
                 run = inRuns == null
-                        ? queue.headRun(messagesLeft, bytesLeft, time, fetch)
+                        ? queue.headRun(messagesLeft, bytesLeft, time, mode)
                         : inRuns.head(messagesLeft, bytesLeft);
             }
             if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesFrom, room))) {

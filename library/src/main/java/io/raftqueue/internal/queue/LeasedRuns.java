@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class LeasedRuns {
     private final QueueData queue;
     private final DeliveryCommand.Pipelining pipelining;
-    private final Fetch fetch;
+    private final DeliveryMode mode;
     private final long time;
 
     /** The last id of each run, by {@link #key}. */
@@ -33,7 +33,7 @@ final class LeasedRuns {
     LeasedRuns(QueueData queue, DeliveryCommand.Lease lease, long time) {
         this.queue = queue;
         this.pipelining = lease.pipelining();
-        this.fetch = Fetch.of(lease);
+        this.mode = DeliveryMode.of(lease);
         this.time = time;
     }
 
@@ -53,9 +53,9 @@ final class LeasedRuns {
 
     /** Returns the first messages of the head that belong together: one with a group, or several without. */
     HeadRun head(int max, long maxBytes) {
-        TrackedMessage first = queue.trackedHead(fetch);
+        TrackedMessage first = queue.trackedHead(mode);
         if (first != null && first.group != 0) {
-            return queue.headRun(1, maxBytes, time, fetch);
+            return queue.headRun(1, maxBytes, time, mode);
         }
         long end = ends.getOrDefault(first == null ? Tenants.NONE : key(first), 0L);
         if ((first == null ? queue.range().firstId() : first.id) < end) {
@@ -63,11 +63,11 @@ final class LeasedRuns {
         }
         // The limit doubles, so that a grouped message after a few others does not cost a look at all that follow it.
         for (int limit = first == null ? max : Math.min(max, 2); ; limit = Math.min(max, 2 * limit)) {
-            HeadRun head = queue.headRun(limit, maxBytes, time, fetch);
+            HeadRun head = queue.headRun(limit, maxBytes, time, mode);
             int ungrouped = (int)
                     head.tracked().stream().takeWhile(each -> each.group == 0).count();
             if (ungrouped < head.tracked().size()) {
-                return queue.headRun(ungrouped, maxBytes, time, fetch);
+                return queue.headRun(ungrouped, maxBytes, time, mode);
             } else if (ungrouped < limit || limit == max) {
                 return head;
             }

@@ -164,20 +164,20 @@ final class QueueData {
         return settings.get(setting);
     }
 
-    private Tenants.@Nullable Turn nextTurn(Fetch fetch) {
-        return fetch.trackedOnly() && !range.isEmpty()
-                ? tracked.nextTurnBefore(fetch.kind(), range.firstId())
-                : tracked.nextTurn(fetch.kind(), !range.isEmpty());
+    private Tenants.@Nullable Choice chooseTenant(DeliveryMode mode) {
+        return mode.trackedOnly() && !range.isEmpty()
+                ? tracked.chooseTenantBefore(mode.kind(), range.firstId())
+                : tracked.chooseTenant(mode.kind(), !range.isEmpty());
     }
 
     /** Returns the next message to deliver if it is tracked; null if it is in the range or none can be delivered. */
     @Nullable
-    TrackedMessage trackedHead(Fetch fetch) {
-        return trackedHead(nextTurn(fetch));
+    TrackedMessage trackedHead(DeliveryMode mode) {
+        return trackedHead(chooseTenant(mode));
     }
 
-    private @Nullable TrackedMessage trackedHead(Tenants.@Nullable Turn turn) {
-        TrackedMessage ready = turn == null ? null : tracked.firstReady(turn);
+    private @Nullable TrackedMessage trackedHead(Tenants.@Nullable Choice choice) {
+        TrackedMessage ready = choice == null ? null : tracked.firstReady(choice);
         if (ready == null || ready.tenant != Tenants.NONE || ready.priority > 0) {
             return ready;
         }
@@ -185,8 +185,8 @@ final class QueueData {
     }
 
     /** Whether the next message to deliver has expired. */
-    boolean hasExpiredHead(long time, Fetch fetch) {
-        TrackedMessage head = trackedHead(fetch);
+    boolean hasExpiredHead(long time, DeliveryMode mode) {
+        TrackedMessage head = trackedHead(mode);
         long expires = head == null ? range.expires(range.firstId()) : head.expires;
         return expires > 0 && expires <= time;
     }
@@ -338,13 +338,13 @@ final class QueueData {
      *
      * @param maxBytes 0 for no limit. The first message is included whatever its size
      */
-    HeadRun headRun(int wanted, long maxBytes, long time, Fetch fetch) {
-        Tenants.Turn turn = nextTurn(fetch);
-        if (turn == null) {
+    HeadRun headRun(int wanted, long maxBytes, long time, DeliveryMode mode) {
+        Tenants.Choice choice = chooseTenant(mode);
+        if (choice == null) {
             return HeadRun.NONE;
         }
-        int max = turn.contested() ? 1 : Math.min(wanted, tracked.allowance(turn.tenant(), time));
-        TrackedMessage head = trackedHead(turn);
+        int max = choice.contested() ? 1 : Math.min(wanted, tracked.allowance(choice.tenant(), time));
+        TrackedMessage head = trackedHead(choice);
         List<TrackedMessage> run = head == null ? List.of() : tracked.readyRun(head, max, maxBytes, time);
         if (run.isEmpty()) {
             int contiguous = (int) Math.min(max, bodies.moved().contiguousCount(range.firstId()));
@@ -622,9 +622,10 @@ final class QueueData {
     ReplicatedQueueStats stats() {
         Tenants tenants = tracked.tenants();
         int tenantCount = tenants == null ? 0 : tenants.count();
-        Tenants.Turn turn = nextTurn(Fetch.LEASE);
-        TrackedMessage head = trackedHead(turn);
-        TrackedMessage nextTaken = tenantCount == 0 ? head : trackedHead(Fetch.TAKE); // a peek shows what a poll gets
+        Tenants.Choice choice = chooseTenant(DeliveryMode.LEASE);
+        TrackedMessage head = trackedHead(choice);
+        TrackedMessage nextTaken =
+                tenantCount == 0 ? head : trackedHead(DeliveryMode.TAKE); // a peek shows what a poll gets
         return new ReplicatedQueueStats(
                 name,
                 uid,
@@ -651,8 +652,8 @@ final class QueueData {
                         tracked.prioritized(),
                         rateLimit == null ? 0 : rateLimit.tokens(),
                         tenantCount,
-                        turn == null && (!range.isEmpty() || tracked.hasAvailable()),
-                        tenantCount > 0 && (head != null || nextTurn(Fetch.TRACKED_LEASE) != null)),
+                        choice == null && (!range.isEmpty() || tracked.hasAvailable()),
+                        tenantCount > 0 && (head != null || chooseTenant(DeliveryMode.TRACKED_LEASE) != null)),
                 settings,
                 metadata,
                 redrives.progress(),

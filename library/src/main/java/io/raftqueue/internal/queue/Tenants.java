@@ -77,11 +77,11 @@ final class Tenants {
     }
 
     /**
-     * Whose turn it is.
+     * The tenant whose message is delivered next.
      *
      * @param contested whether another tenant could be served with this priority
      */
-    record Turn(long tenant, int priority, boolean contested) {}
+    record Choice(long tenant, int priority, boolean contested) {}
 
     /** A row of {@link #order}, or the place that {@link #NONE} would have there. */
     private record Waiting(long rank, long turn, long tenant) {
@@ -171,7 +171,7 @@ final class Tenants {
      * @param leasedInQueue the number of leased messages, with or without a tenant
      */
     @Nullable
-    Turn next(Fetch.Kind kind, int priorityOfNone, int leasedInQueue) {
+    Choice next(DeliveryMode.Kind kind, int priorityOfNone, int leasedInQueue) {
         Row first = order.first();
         while (first != null && leasedAt(first.get(0)) >= maxLeased) { // so are the later ones of its priority
             first = order.ceiling(rank(priorityAt(first.get(0)) - 1, 0));
@@ -179,7 +179,7 @@ final class Tenants {
         long leasedOfNone = leasedInQueue - allLeased;
         boolean noneWaits = priorityOfNone >= 0 && leasedOfNone < maxLeased && !buckets.isThrottled(NONE);
         if (first == null || (noneWaits && priorityOfNone > priorityAt(first.get(0)))) {
-            return noneWaits ? new Turn(NONE, priorityOfNone, false) : null;
+            return noneWaits ? new Choice(NONE, priorityOfNone, false) : null;
         }
         int priority = priorityAt(first.get(0));
         Waiting none = noneWaits && priorityOfNone == priority
@@ -191,7 +191,7 @@ final class Tenants {
         Waiting chosen = contested && weighsLeases.getAsBoolean()
                 ? longestWaiting(kind, leastLeased, none, leasedInQueue)
                 : leastLeased;
-        return new Turn(chosen.tenant(), priority, contested);
+        return new Choice(chosen.tenant(), priority, contested);
     }
 
     private boolean competes(long rank, int priority) {
@@ -203,14 +203,15 @@ final class Tenants {
     }
 
     /** Looks only at the first tenant of each number of leases, because it has waited longer than the others. */
-    private Waiting longestWaiting(Fetch.Kind kind, Waiting leastLeased, @Nullable Waiting none, int leasedInQueue) {
+    private Waiting longestWaiting(
+            DeliveryMode.Kind kind, Waiting leastLeased, @Nullable Waiting none, int leasedInQueue) {
         Waiting chosen = leastLeased;
         long longest = waitOf(leastLeased);
         for (Waiting rival = firstAbove(leastLeased.rank(), none);
                 rival != null && competes(rival.rank(), priorityAt(leastLeased.rank()));
                 rival = firstAbove(rival.rank(), none)) {
             long wait = waitOf(rival);
-            if (kind != Fetch.Kind.TAKE) {
+            if (kind != DeliveryMode.Kind.TAKE) {
                 long extra = rival.rank() - leastLeased.rank();
                 if (extra > MAX_EXTRA_LEASES || !leavesHandlers(kind, leasedAt(rival.rank()), extra, leasedInQueue)) {
                     break;
@@ -240,9 +241,9 @@ final class Tenants {
      * so it assumes that this lease is for the last one. Several slow tenants could also collect all handlers together, so
      * they stop once half of the leases are not the first of their tenant.
      */
-    private boolean leavesHandlers(Fetch.Kind kind, long leased, long extra, int leasedInQueue) {
+    private boolean leavesHandlers(DeliveryMode.Kind kind, long leased, long extra, int leasedInQueue) {
         if (extra == 1) {
-            return leased < leasedInQueue || kind == Fetch.Kind.SQS_RECEIVE;
+            return leased < leasedInQueue || kind == DeliveryMode.Kind.SQS_RECEIVE;
         }
         return 2 * (tenantsWithLeases + (leasedInQueue > allLeased ? 1 : 0)) > leasedInQueue;
     }

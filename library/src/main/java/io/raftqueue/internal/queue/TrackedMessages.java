@@ -238,38 +238,38 @@ final class TrackedMessages {
      *
      * @param hasRange whether the queue has untracked messages too
      */
-    Tenants.@Nullable Turn nextTurn(Fetch.Kind kind, boolean hasRange) {
+    Tenants.@Nullable Choice chooseTenant(DeliveryMode.Kind kind, boolean hasRange) {
         int priorityOfNone = Math.max(highestPriorityWithoutTenant(), hasRange ? 0 : -1);
-        return nextTurn(kind, priorityOfNone);
+        return chooseTenant(kind, priorityOfNone);
     }
 
-    /** Like {@link #nextTurn(Fetch.Kind, boolean)}, but passes over a range that starts at this id, and what must follow it. */
-    Tenants.@Nullable Turn nextTurnBefore(Fetch.Kind kind, long rangeId) {
+    /** Like {@link #chooseTenant(DeliveryMode.Kind, boolean)}, but passes over a range that starts at this id, and what must follow it. */
+    Tenants.@Nullable Choice chooseTenantBefore(DeliveryMode.Kind kind, long rangeId) {
         int priority = highestPriorityWithoutTenant();
         TrackedMessage first = priority == 0 ? live.first(MessageTable.availableWithoutTenantTag(0), 0) : null;
-        return nextTurn(kind, first != null && first.id > rangeId ? -1 : priority);
+        return chooseTenant(kind, first != null && first.id > rangeId ? -1 : priority);
     }
 
     private int highestPriorityWithoutTenant() {
         return availableWithoutTenant == 0 ? -1 : live.highestPriorityWithoutTenant();
     }
 
-    private Tenants.@Nullable Turn nextTurn(Fetch.Kind kind, int priorityOfNone) {
+    private Tenants.@Nullable Choice chooseTenant(DeliveryMode.Kind kind, int priorityOfNone) {
         if (tenants != null) {
             return tenants.next(kind, priorityOfNone, count(StoredState.LEASED));
         }
-        return priorityOfNone < 0 ? null : new Tenants.Turn(Tenants.NONE, priorityOfNone, false);
+        return priorityOfNone < 0 ? null : new Tenants.Choice(Tenants.NONE, priorityOfNone, false);
     }
 
     /** Returns the first available message of this turn, or null if there are only untracked ones. */
     @Nullable
-    TrackedMessage firstReady(Tenants.Turn turn) {
-        if (turn.tenant() != Tenants.NONE) {
-            return live.find(useTenants().first(turn.tenant(), Tenants.availableList(turn.priority()), 0));
+    TrackedMessage firstReady(Tenants.Choice choice) {
+        if (choice.tenant() != Tenants.NONE) {
+            return live.find(useTenants().first(choice.tenant(), Tenants.availableList(choice.priority()), 0));
         }
         return availableWithoutTenant == 0
                 ? null
-                : live.first(MessageTable.availableWithoutTenantTag(turn.priority()), 0);
+                : live.first(MessageTable.availableWithoutTenantTag(choice.priority()), 0);
     }
 
     /** Returns how many more messages the limits of this tenant allow now. */

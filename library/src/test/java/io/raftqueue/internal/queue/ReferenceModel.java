@@ -620,9 +620,9 @@ final class ReferenceModel {
                             .map(message -> new OutgoingMessage(message, -1, -1))
                             .toList());
         } else if (command instanceof Command.Take take) {
-            queue.tenants.fetch = Fetch.TAKE;
+            queue.tenants.mode = DeliveryMode.TAKE;
             Result result = take(queue, take);
-            queue.tenants.fetch = Fetch.LEASE;
+            queue.tenants.mode = DeliveryMode.LEASE;
             return result;
         } else if (command instanceof Command.Purge) {
             return purge(queue);
@@ -897,9 +897,9 @@ final class ReferenceModel {
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return ackAndSend(queue, ack);
         } else if (command instanceof DeliveryCommand.Lease lease) {
-            queue.tenants.fetch = Fetch.of(lease);
+            queue.tenants.mode = DeliveryMode.of(lease);
             Result result = lease(queue, lease);
-            queue.tenants.fetch = Fetch.LEASE;
+            queue.tenants.mode = DeliveryMode.LEASE;
             return result;
         } else if (command instanceof DeliveryCommand.Ack ack) {
             return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> ack(queue, delivery));

@@ -533,7 +533,7 @@ class StateModelTest {
                     queue.uid,
                     ready.size(),
                     queue.bytes(),
-                    queue.tenants.deliverable(Fetch.TAKE).stream()
+                    queue.tenants.deliverable(DeliveryMode.TAKE).stream()
                             .map(next -> next.id)
                             .findFirst()
                             .orElse(queue.firstUntracked()),
@@ -562,7 +562,7 @@ class StateModelTest {
                             head == null && !available.isEmpty(),
                             queue.tenants.count() > 0
                                     && !queue.tenants
-                                            .deliverable(Fetch.TRACKED_LEASE)
+                                            .deliverable(DeliveryMode.TRACKED_LEASE)
                                             .isEmpty()),
                     ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
                     queue.metadata,

@@ -30,7 +30,7 @@ final class TenantModel {
     private final Set<String> waitingForNewRate = new HashSet<>();
 
     /** The take or lease that is being applied. */
-    Fetch fetch = Fetch.LEASE;
+    DeliveryMode mode = DeliveryMode.LEASE;
 
     InjectedBug bug = InjectedBug.NONE;
 
@@ -123,10 +123,10 @@ final class TenantModel {
 
     /** Returns the available messages within the limits of their tenants. The first is delivered next. */
     List<Message> deliverable() {
-        return deliverable(fetch);
+        return deliverable(mode);
     }
 
-    List<Message> deliverable(Fetch by) {
+    List<Message> deliverable(DeliveryMode by) {
         long end = by.trackedOnly() ? queue.firstUntracked() : Long.MAX_VALUE;
         Map<String, Long> allowances = new HashMap<>();
         Map<String, Long> leased = new HashMap<>();
@@ -155,12 +155,12 @@ final class TenantModel {
     }
 
     /** @param holders the tenant of each leased message */
-    private long weighedWait(Fetch.Kind kind, String tenant, long extraLeases, List<String> holders) {
+    private long weighedWait(DeliveryMode.Kind kind, String tenant, long extraLeases, List<String> holders) {
         long wait = lastTurn - turns.getOrDefault(tenant, 0L) + 1;
-        if (extraLeases == 0 || kind == Fetch.Kind.TAKE) {
+        if (extraLeases == 0 || kind == DeliveryMode.Kind.TAKE) {
             return wait;
         } else if (extraLeases == 1) {
-            return holders.equals(List.of(tenant)) && kind == Fetch.Kind.LEASE ? 0 : wait / 4;
+            return holders.equals(List.of(tenant)) && kind == DeliveryMode.Kind.LEASE ? 0 : wait / 4;
         }
         long weighed = (long) (wait / (4 * Math.pow(32, extraLeases - 1.0)));
         return weighed > 0 && 2 * Set.copyOf(holders).size() > holders.size() ? weighed : 0;

@@ -63,7 +63,7 @@ final class WaitingCallers {
     private final Fetches fetches;
 
     private final FetchCommands commands;
-    private final Handovers handovers;
+    private final MessagesInTransit inTransit;
 
     @GuardedBy("this")
     private final Deadlines deadlines;
@@ -102,7 +102,7 @@ final class WaitingCallers {
         this.fetches = new Fetches(consumers.memory);
         this.commands = new FetchCommands(queue, mode, consumers);
         this.turns = consumers.join(queue, this, mode.leases());
-        this.handovers = new Handovers(this, consumers, turns);
+        this.inTransit = new MessagesInTransit(this, consumers, turns);
         this.deadlines = new Deadlines(consumers.timer, consumers.clock, this::handleTimeout);
         this.failures = new CallerFailures(queue, consumers);
     }
@@ -238,7 +238,7 @@ final class WaitingCallers {
             long availableBytes = stats == null ? 0 : stats.bytes();
             if (mode.isPipelined() && available > 0) {
                 if (keepsUp
-                        && handovers.returning() == 0
+                        && inTransit.returning() == 0
                         && FetchCommands.fitsWaitingFetch(stats, waitQueue.firstUncovered.max)) {
                     proposeWaiting(outside); // an ordinary fetch would wait for the response to the acks before it
                 }
@@ -253,7 +253,7 @@ final class WaitingCallers {
                     && fetches.isEmpty()
                     && !commands.lacksFormatLevel()) {
                 propose(1, availableBytes, outside);
-            } else if (available == 0 && handovers.returning() == 0) {
+            } else if (available == 0 && inTransit.returning() == 0) {
                 proposeWaiting(outside);
                 ClientBackend client = consumers.client;
                 // A member reports all arrivals unasked, and a fetch that waits brings the stats with it.
@@ -430,7 +430,7 @@ final class WaitingCallers {
     /** Returns whether this replica shows no message and none is being returned. */
     @GuardedBy("this")
     private boolean isEmpty() {
-        return handovers.returning() + fetches.cancelled == 0
+        return inTransit.returning() + fetches.cancelled == 0
                 && FetchMode.ready(mode, consumers.backend.queueStats(queue)) == 0;
     }
 
@@ -456,7 +456,7 @@ final class WaitingCallers {
             keepsUp = fetch.waits && !messages.isEmpty();
             serve(outside);
         } else {
-            handovers.putBack(messages, outside); // no caller needs them any more
+            inTransit.putBack(messages, outside); // no caller needs them any more
         }
     }
 
@@ -493,7 +493,7 @@ final class WaitingCallers {
             remove(caller);
             if (!caller.isGone()) {
                 int to = (int) Math.min(messages.size(), (long) from + caller.max);
-                handovers.offer(caller, messages.subList(from, to), outside);
+                inTransit.offer(caller, messages.subList(from, to), outside);
                 from = to;
                 if (mode.isPipelined()) {
                     break;
@@ -501,7 +501,7 @@ final class WaitingCallers {
             }
             first = waitQueue.first;
         }
-        handovers.putBack(messages.subList(from, messages.size()), outside);
+        inTransit.putBack(messages.subList(from, messages.size()), outside);
     }
 
     /**
@@ -513,7 +513,7 @@ final class WaitingCallers {
     boolean putBack(List<FetchedMessage> messages, Consumer<Boolean> done) {
         return change(outside -> {
             consumers.memory.add(FetchedMessage.size(messages));
-            handovers.putBack(messages, outside, done);
+            inTransit.putBack(messages, outside, done);
         });
     }
 
@@ -612,12 +612,12 @@ final class WaitingCallers {
     /** Withdraws a caller that has cancelled or completed its own future. */
     void leave(Caller<?> caller) {
         if (!change(outside -> onLeave(caller, outside))) {
-            consumers.putBack(handovers.withdrawOffer(caller), returned -> {});
+            consumers.putBack(inTransit.withdrawOffer(caller), returned -> {});
         }
     }
 
     private synchronized void onLeave(Caller<?> caller, List<Runnable> outside) {
-        if (!handovers.takeBack(caller, outside)) {
+        if (!inTransit.takeBack(caller, outside)) {
             remove(caller);
         }
     }
@@ -684,7 +684,7 @@ final class WaitingCallers {
     private RuntimeException timeoutException(Caller<?> caller) {
         return waitQueue.isCovered(caller)
                 ? failures.unknown("the call timed out; if it was removed, it will be returned")
-                : failures.notStarted(caller, handovers.returning() > 0, noMemory);
+                : failures.notStarted(caller, inTransit.returning() > 0, noMemory);
     }
 
     /**
@@ -730,17 +730,17 @@ final class WaitingCallers {
      * because it expires anyway.
      */
     synchronized boolean isIdle() {
-        return handovers.isEmpty() && (mode.leases() ? fetches.isIdle() : fetches.isEmpty());
+        return inTransit.isEmpty() && (mode.leases() ? fetches.isIdle() : fetches.isEmpty());
     }
 
     /** Returns whether messages are being fetched, however slowly, handed over or returned. */
     private synchronized boolean isFetching() {
-        return !fetches.isEmpty() || !handovers.isEmpty();
+        return !fetches.isEmpty() || !inTransit.isEmpty();
     }
 
     /** Returns whether messages that no caller wants are being returned, or may be about to arrive. */
     synchronized boolean isReturning() {
-        return handovers.returning() > 0 || fetches.isAnyWithdrawn();
+        return inTransit.returning() > 0 || fetches.isAnyWithdrawn();
     }
 
     /** Returns whether a take is in flight, whose messages would be lost if the node closed now. */
@@ -756,7 +756,7 @@ final class WaitingCallers {
      * Returns messages that callers have not yet accepted because their threads are busy, and then fails these callers.
      */
     void recall(Supplier<RuntimeException> reason) {
-        change(outside -> handovers.recall(reason, () -> failures.unknown(reason), outside));
+        change(outside -> inTransit.recall(reason, () -> failures.unknown(reason), outside));
     }
 
     /** Fails all callers, because the backend no longer responds. */
@@ -770,6 +770,6 @@ final class WaitingCallers {
             fail(first, failures.unknown(reason), outside);
             first = waitQueue.first;
         }
-        handovers.abandon(() -> failures.unknown(reason), outside);
+        inTransit.abandon(() -> failures.unknown(reason), outside);
     }
 }

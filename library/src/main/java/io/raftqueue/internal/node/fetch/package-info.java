@@ -5,7 +5,7 @@
  * <ul>
  *   <li>{@code WaitingCallers}: the event handling for one wait queue. Its parts are {@code CallerQueue} (the order of
  *       callers), {@code Fetches} (the commands in flight), {@code Deadlines}, {@code CallerFailures} (why a caller got
- *       nothing) and {@code Handovers} (messages that left the queue and have not reached a caller).
+ *       nothing) and {@code MessagesInTransit} (messages that left the queue and have not reached a caller).
  *   <li>{@code QueueConsumers}: wakes the wait queues of one queue in turn, and only as many as there are messages for.
  *   <li>{@code FetchCommands}: builds a command within the memory limit ({@code FetchedBytes}), and turns its result
  *       into {@code FetchedMessage}s.

@@ -37,13 +37,13 @@ public final class Growth {
     private static final long TABLES_BYTES = 1_500;
     private static final long TENANT_TABLES_BYTES = 3_500;
 
-    final Demand heap = new Demand();
+    final ResourceGrowth heap = new ResourceGrowth();
 
     /** Its bytes are the encoded size of the command without results, or 0 if it stores no new message. */
-    final Demand disk = new Demand();
+    final ResourceGrowth disk = new ResourceGrowth();
 
     /** The results, error texts and progress that {@link #disk} does not include. Set at admission, which may drop them. */
-    final Demand notes = new Demand();
+    final ResourceGrowth notes = new ResourceGrowth();
 
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
@@ -114,7 +114,7 @@ public final class Growth {
         }
         for (String queue : heap.queues) {
             if (hasNone.test(queue) && !newTables.contains(queue)) {
-                newTables = Demand.with(newTables, queue);
+                newTables = ResourceGrowth.with(newTables, queue);
                 heap.bytes += TABLES_BYTES + (namedTenants() > 0 ? TENANT_TABLES_BYTES : 0);
             }
         }
@@ -124,7 +124,7 @@ public final class Growth {
             String name, Function<String, @Nullable ReplicatedQueueStats> queues) {
         ReplicatedQueueStats queue = queues.apply(name);
         if (queue == null) {
-            newQueues = Demand.with(newQueues, name);
+            newQueues = ResourceGrowth.with(newQueues, name);
         }
         return queue;
     }
@@ -216,7 +216,7 @@ public final class Growth {
     private void add(String queue, long more) {
         if (more > 0) {
             heap.bytes += more;
-            heap.queues = Demand.with(heap.queues, queue);
+            heap.queues = ResourceGrowth.with(heap.queues, queue);
         }
     }
 

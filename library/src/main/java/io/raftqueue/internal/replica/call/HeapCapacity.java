@@ -440,7 +440,7 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Judges the expiry times alone, so that a queue which is full of other things still accepts plain messages. */
-    private @Nullable OverloadedException expiryRejection(Demand disk) {
+    private @Nullable OverloadedException expiryRejection(ResourceGrowth disk) {
         if (!limitsExpiryTimes()) {
             return null;
         }
@@ -478,11 +478,11 @@ public final class HeapCapacity implements AutoCloseable {
         return held.trackedMessages() == 0 && held.keyHeap() == 0 && !newTables.contains(queue);
     }
 
-    private OverloadedException sendRejection(Shares.Holding excess, Demand demand) {
+    private OverloadedException sendRejection(Shares.Holding excess, ResourceGrowth added) {
         String queue = excess.user().queue();
         String tenant = excess.user().tenant();
-        String needed = "; the request needs " + ByteText.of(demand.bytes);
-        if (shares.isVictim(excess, demand)) {
+        String needed = "; the request needs " + ByteText.of(added.bytes);
+        if (shares.isVictim(excess, added)) {
             return new OverloadedException(
                     ErrorCause.of(ErrorCode.HEAP_FULL),
                     "not stored: " + heapName() + " has no room for this request: " + excess.describe()
@@ -529,7 +529,7 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** The log does not index by queue alone, so each queue is charged by its part of the disk. */
-    private @Nullable OverloadedException indexRejection(Demand disk) {
+    private @Nullable OverloadedException indexRejection(ResourceGrowth disk) {
         if (isIndexPlentiful()) {
             return null;
         }
@@ -612,10 +612,10 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Also logs the reason, because workers just keep waiting and see no exception. */
-    private @Nullable OverloadedException leaseRejection(String queue, Demand demand) {
+    private @Nullable OverloadedException leaseRejection(String queue, ResourceGrowth added) {
         var user = new Shares.User(queue, null);
         if (leasable(queue) > 0) {
-            demand.users = List.of(user);
+            added.users = List.of(user);
             return null;
         }
         String text = "nothing was leased: "

@@ -138,38 +138,38 @@ final class Shares {
     }
 
     /**
-     * Returns whose share the demand exceeds, or null if it fits.
+     * Returns whose share the growth exceeds, or null if it fits.
      *
      * @param addressed the queue of the command, which is named if only several queues together are too large
      */
     @Nullable
-    Holding excess(String addressed, Demand demand, boolean drains) {
-        if (isPlentiful(demand.bytes)) {
+    Holding excess(String addressed, ResourceGrowth added, boolean drains) {
+        if (isPlentiful(added.bytes)) {
             return null;
         }
-        String largest = Collections.max(demand.queues, Comparator.comparingLong(this::heldBy));
+        String largest = Collections.max(added.queues, Comparator.comparingLong(this::heldBy));
         var queue = new User(addressed, null);
-        long held = heldBy(demand.queues) + pending(queue);
-        Holding tenant = largestTenant(addressed, demand.queues, demand.tenants);
-        long room = resource.room(held, pending, claim(demand.queues, held, tenant, demand.bytes), drains);
+        long held = heldBy(added.queues) + pending(queue);
+        Holding tenant = largestTenant(addressed, added.queues, added.tenants);
+        long room = resource.room(held, pending, claim(added.queues, held, tenant, added.bytes), drains);
         boolean tenantFull =
-                tenant != null && room >= MIN_BYTES && demand.bytes > tenantRoom(tenant.bytes(), held, room);
-        if (!tenantFull && demand.bytes <= room) {
-            demand.users = tenant == null ? List.of(queue) : List.of(queue, tenant.user());
+                tenant != null && room >= MIN_BYTES && added.bytes > tenantRoom(tenant.bytes(), held, room);
+        if (!tenantFull && added.bytes <= room) {
+            added.users = tenant == null ? List.of(queue) : List.of(queue, tenant.user());
             return null;
         }
         // A queue that holds most of the bytes is named even if the command has reached it through a topic.
-        boolean alone = heldBy(largest) >= heldBy(demand.queues) / 4 * 3;
+        boolean alone = heldBy(largest) >= heldBy(added.queues) / 4 * 3;
         String named = alone ? largest : addressed;
-        int others = alone ? 0 : demand.queues.size() - (demand.queues.contains(addressed) ? 1 : 0);
+        int others = alone ? 0 : added.queues.size() - (added.queues.contains(addressed) ? 1 : 0);
         // If nobody has room for the command, a tenant that holds nothing must not hide the queue that is to blame.
-        Holding excess = tenant != null && tenantFull && (tenant.bytes() > 0 || fitsEmptyQueue(demand))
+        Holding excess = tenant != null && tenantFull && (tenant.bytes() > 0 || fitsEmptyQueue(added))
                 ? new Holding(new User(named, tenant.user().tenant()), others, tenant.bytes())
                 : new Holding(new User(named, null), others, alone ? heldBy(largest) : held);
         if (refusals.size() < MAX_REMEMBERED || refusals.containsKey(excess.user())) {
             List<String> queues =
-                    demand.queues.size() <= MAX_REMEMBERED_QUEUES ? List.copyOf(demand.queues) : List.of(largest);
-            refusals.put(excess.user(), new Refusal(queues, demand.bytes + pending, nanoTime.getAsLong()));
+                    added.queues.size() <= MAX_REMEMBERED_QUEUES ? List.copyOf(added.queues) : List.of(largest);
+            refusals.put(excess.user(), new Refusal(queues, added.bytes + pending, nanoTime.getAsLong()));
         }
         return excess;
     }
@@ -243,21 +243,21 @@ final class Shares {
         return queues.stream().mapToLong(this::heldBy).reduce(0, resource::together);
     }
 
-    /** Counts the demand of an admitted command until {@link #release}. */
-    void reserve(Demand demand) {
-        count(demand, demand.bytes);
+    /** Counts the growth of an admitted command until {@link #release}. */
+    void reserve(ResourceGrowth added) {
+        count(added, added.bytes);
     }
 
-    void release(Demand demand) {
-        count(demand, -demand.bytes);
+    void release(ResourceGrowth added) {
+        count(added, -added.bytes);
     }
 
-    private void count(Demand demand, long bytes) {
+    private void count(ResourceGrowth added, long bytes) {
         pending += bytes;
-        if (demand.users.isEmpty()) {
+        if (added.users.isEmpty()) {
             return;
         }
-        for (User user : demand.users) {
+        for (User user : added.users) {
             pendingByUser.merge(user, bytes, (before, more) -> before + more == 0 ? null : before + more);
         }
     }
@@ -276,13 +276,13 @@ final class Shares {
     }
 
     /** Whether a refused user is not to blame, because another holds more and even an empty queue would be refused. */
-    boolean isVictim(Holding refused, Demand demand) {
-        return !fitsEmptyQueue(demand)
+    boolean isVictim(Holding refused, ResourceGrowth added) {
+        return !fitsEmptyQueue(added)
                 && (refused.bytes() == 0 || !describeLarger(refused).isEmpty());
     }
 
-    private boolean fitsEmptyQueue(Demand demand) {
-        return demand.bytes <= resource.room(0, pending, Claim.NONE, false);
+    private boolean fitsEmptyQueue(ResourceGrowth added) {
+        return added.bytes <= resource.room(0, pending, Claim.NONE, false);
     }
 
     /** Whether the smallest send to this queue is refused, or one like the last that was refused. Thread-safe. */

@@ -7,10 +7,10 @@ import io.raftqueue.internal.command.DeliveryCommand;
  *
  * @param trackedOnly whether to pass over the queue's range
  */
-record Fetch(Kind kind, boolean trackedOnly) {
-    static final Fetch TAKE = new Fetch(Kind.TAKE, false);
-    static final Fetch LEASE = new Fetch(Kind.LEASE, false);
-    static final Fetch TRACKED_LEASE = new Fetch(Kind.LEASE, true);
+record DeliveryMode(Kind kind, boolean trackedOnly) {
+    static final DeliveryMode TAKE = new DeliveryMode(Kind.TAKE, false);
+    static final DeliveryMode LEASE = new DeliveryMode(Kind.LEASE, false);
+    static final DeliveryMode TRACKED_LEASE = new DeliveryMode(Kind.LEASE, true);
 
     enum Kind {
         TAKE,
@@ -20,7 +20,7 @@ record Fetch(Kind kind, boolean trackedOnly) {
     }
 
     /** Only SQS asks for the time of the first delivery. */
-    static Fetch of(DeliveryCommand.Lease lease) {
-        return new Fetch(lease.epochMillis() > 0 ? Kind.SQS_RECEIVE : Kind.LEASE, lease.trackedOnly());
+    static DeliveryMode of(DeliveryCommand.Lease lease) {
+        return new DeliveryMode(lease.epochMillis() > 0 ? Kind.SQS_RECEIVE : Kind.LEASE, lease.trackedOnly());
     }
 }

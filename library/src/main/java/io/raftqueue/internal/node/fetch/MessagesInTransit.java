@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * their original positions. Shares the lock of its {@link WaitingCallers}; actions that must run outside that lock are
  * added to {@code outside}.
  */
-final class Handovers {
+final class MessagesInTransit {
     private final WaitingCallers callers;
     private final LocalConsumers consumers;
     private final QueueConsumers.Member totals;
@@ -29,7 +29,7 @@ final class Handovers {
     @GuardedBy("callers")
     private int returning;
 
-    Handovers(WaitingCallers callers, LocalConsumers consumers, QueueConsumers.Member totals) {
+    MessagesInTransit(WaitingCallers callers, LocalConsumers consumers, QueueConsumers.Member totals) {
         this.totals = totals;
         this.callers = callers;
         this.consumers = consumers;

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What one command adds to one resource, and for whom. The caller's thread builds it, and then the Raft thread owns it. */
-final class Demand {
+final class ResourceGrowth {
     long bytes;
 
     /** The queues that grow. */
