@@ -22,7 +22,7 @@ public record ConnectionUsage(
         long maxWaitBytes,
         Map<String, Integer> waitsByQueue) {
     /** How the queues share the long polls. */
-    public static final ShareRule WAIT_RULE = new ShareRule(6);
+    public static final ShareFactor WAIT_RULE = new ShareFactor(6);
 
     /** Returns how many long polls like the current ones fit, by their number and by their heap. */
     public long waitLimit() {

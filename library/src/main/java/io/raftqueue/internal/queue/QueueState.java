@@ -293,10 +293,12 @@ public final class QueueState {
         return found == null ? null : TenantRules.usage(found, tenant, queues.sends().keys);
     }
 
-    /** Returns how many tenants have messages in a queue, or how many have keys there if those are more. */
-    public int tenantCount(String queue) {
+    /** Returns how many tenants have messages in a queue; with {@code orKeys}, how many have keys there if those are more. */
+    public int tenantCount(String queue, boolean orKeys) {
         QueueData found = queues.find(queue);
-        return found == null ? 0 : TenantRules.count(found, queues.sends().keys);
+        return found == null
+                ? 0
+                : TenantRules.count(found, orKeys ? queues.sends().keys.tenants(found) : null);
     }
 
     /** Returns the queues that were created, changed or deleted since the last call; at the first call, all queues. */

@@ -142,9 +142,8 @@ final class TenantRules {
     }
 
     /** See {@link QueueState#tenantCount}. */
-    static int count(QueueData queue, IdempotencyKeys keys) {
+    static int count(QueueData queue, @Nullable TenantKeys withKeys) {
         Tenants tenants = queue.tracked.tenants();
-        TenantKeys withKeys = keys.tenants(queue);
         return Math.max(tenants == null ? 0 : tenants.count(), withKeys == null ? 0 : withKeys.tenantCount());
     }
 

@@ -2,8 +2,8 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.replica.call.ClientSession;
-import io.raftqueue.internal.replica.call.Growth;
 import io.raftqueue.internal.replica.call.SessionHost;
+import io.raftqueue.internal.replica.capacity.Growth;
 import java.util.UUID;
 
 /** Connects this member's {@link ClientSession} to the rest of the core. */

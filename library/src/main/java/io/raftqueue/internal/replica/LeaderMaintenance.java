@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand.PassTime;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

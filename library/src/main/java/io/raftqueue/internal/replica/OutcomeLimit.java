@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.command.LimitOutcomes;
 import io.raftqueue.internal.queue.OutcomeBudget;
 import io.raftqueue.internal.replica.call.ClientSession;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 

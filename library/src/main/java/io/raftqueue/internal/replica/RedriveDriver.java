@@ -6,7 +6,7 @@ import io.raftqueue.internal.command.RedriveStep;
 import io.raftqueue.internal.command.RedriveStep.Shortage;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.RedrivePage;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.StateImage;
-import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 

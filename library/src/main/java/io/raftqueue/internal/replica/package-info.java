@@ -3,8 +3,8 @@
  * no thread, clock or socket of its own, so the simulation can run whole clusters in one thread.
  *
  * <p>{@code ClusterMember} is what the API needs of a replica besides a {@code QueueBackend}. The subpackages depend on
- * each other in one direction: {@code runtime} and {@code offline} use this package, which uses {@code call} and
- * {@code status}. {@code ReplicaCore} and its parts are private to this package:
+ * each other in one direction: {@code runtime} and {@code offline} use this package, which uses {@code call},
+ * {@code capacity} and {@code status}. {@code ReplicaCore} and its parts are private to this package:
  *
  * <ul>
  * <li>{@code runtime} sees a {@code ReplicaFacade}, with its {@code BatchProcessor} and {@code PeerInbox}, and provides
@@ -19,7 +19,7 @@
  * <p>A command passes through these classes, in this order:
  *
  * <ul>
- * <li>{@code Admission} decides whether this member accepts it.
+ * <li>{@code Admission} decides whether this member accepts it, in the steps that the package {@code capacity} lists.
  * <li>{@code call.ClientSession} sends it to the leader in a numbered batch.
  * <li>{@code ForwardedBatches}, on the leader, appends each batch once and in order.
  * <li>{@code LogSync} calls fsync on each member; {@code internal.consensus} commits what a majority has on disk.

@@ -11,7 +11,7 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.replica.capacity.Growth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -25,7 +25,7 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.call.ClientSession;
-import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.replica.capacity.Growth;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.Shortage;
 import java.nio.ByteBuffer;

@@ -25,7 +25,7 @@ import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.replica.capacity.Growth;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

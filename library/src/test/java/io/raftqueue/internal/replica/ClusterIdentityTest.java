@@ -121,13 +121,13 @@ class ClusterIdentityTest {
         assertThat(node.status(core).notReady())
                 .containsExactly(
                         "catching up: a learner, applied 1; no leader is replicating to it: join it again if this persists");
-        node.receive(
-                core,
-                new AdminResponse(
-                        MembershipRequests.SELF_JOIN_REQUEST_ID,
-                        AdminResponse.Status.UNKNOWN_MEMBER,
-                        "node02 was removed"));
+        node.receive(core, removalNotice());
         assertThat(node.status(core).notReady().toString()).contains("node02 was removed");
+    }
+
+    private static AdminResponse removalNotice() {
+        return new AdminResponse(
+                MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Status.UNKNOWN_MEMBER, "node02 was removed");
     }
 
     private void replicateRemoval(ReplicaCore core, long commitIndex) {
@@ -165,12 +165,7 @@ class ClusterIdentityTest {
         ReplicaCore restarted = node.start(new Begin.Join("app1:3001"));
         assertThat(node.status(restarted).removed()).isFalse();
         long notifications = node.membersChanged;
-        node.receive(
-                restarted,
-                new AdminResponse(
-                        MembershipRequests.SELF_JOIN_REQUEST_ID,
-                        AdminResponse.Status.UNKNOWN_MEMBER,
-                        "node02 was removed"));
+        node.receive(restarted, removalNotice());
         assertThat(node.status(restarted).removed()).isTrue();
         assertThat(node.membersChanged).isEqualTo(notifications + 1);
         node.receiveFromLeader(
@@ -188,12 +183,7 @@ class ClusterIdentityTest {
         assertThat(preVoteRequests()).isPositive();
 
         for (int second = 0; second < 5; second++) {
-            node.receive(
-                    core,
-                    new AdminResponse(
-                            MembershipRequests.SELF_JOIN_REQUEST_ID,
-                            AdminResponse.Status.UNKNOWN_MEMBER,
-                            "node02 was removed"));
+            node.receive(core, removalNotice());
             node.advance(core, 980);
         }
         assertThat(preVoteRequests()).isZero();

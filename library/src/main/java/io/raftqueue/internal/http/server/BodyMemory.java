@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.heap.HeapShare;
-import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.heap.ShareFactor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -15,7 +15,7 @@ final class BodyMemory {
     static final int SMALL = 64 << 10;
 
     /** Stalled transfers must leave some of the budget to the calls of other clients. */
-    private static final ShareRule OF_BUDGET = new ShareRule(4);
+    private static final ShareFactor OF_BUDGET = new ShareFactor(4);
 
     private final long limit;
     private final HeapShare heap;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
-import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.heap.ShareFactor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Long polls have a limit of their own within it, and never take the room of other requests. Thread-safe.
  */
 final class ConnectionMemory {
-    private static final ShareRule OF_BUDGET = new ShareRule(2);
+    private static final ShareFactor OF_BUDGET = new ShareFactor(2);
 
     /** The slots of one connection in hash tables and timer queues, such as those of the JDK's selectors. */
     private static final long TABLE_BYTES = 80;

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.heap.ConnectionUsage;
-import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.heap.ShareFactor;
 import io.raftqueue.internal.http.Problem;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * of each limit, so that other requests still pass, and a lone queue gets three quarters. Thread-safe.
  */
 final class WaitShares {
-    private static final ShareRule RULE = ConnectionUsage.WAIT_RULE;
+    private static final ShareFactor RULE = ConnectionUsage.WAIT_RULE;
 
     /** Waits are counted in eighths, so that small limits are divided without rounding. */
     private static final long EIGHTHS = 8;

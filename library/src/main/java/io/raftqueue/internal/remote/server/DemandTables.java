@@ -6,7 +6,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.heap.HeapShare;
-import io.raftqueue.internal.heap.ShareRule;
+import io.raftqueue.internal.heap.ShareFactor;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest.AwaitDemand;
 import io.raftqueue.internal.remote.DemandReport;
@@ -19,7 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /** The {@link DemandTable} of each client that waits on this node, and the heap that they share. Thread-safe and non-blocking. */
 final class DemandTables {
-    private static final ShareRule SHARES = new ShareRule(4);
+    private static final ShareFactor SHARES = new ShareFactor(4);
 
     final QueueBackend backend;
     final NodeOptions options;

@@ -17,6 +17,7 @@ import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.replica.call.VersionGate.Decision;
+import io.raftqueue.internal.replica.capacity.Growth;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -121,8 +122,8 @@ public final class ClientSession {
                 long since) {
             this(
                     command,
-                    growth.disk.bytes > 0 && !AckWithResults.hasResults(command)
-                            ? (int) growth.disk.bytes
+                    growth.diskBytes() > 0 && !AckWithResults.hasResults(command)
+                            ? (int) growth.diskBytes()
                             : CommandCodec.encodedSize(command),
                     growth,
                     caller,

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.replica.capacity.Growth;
 
 /** What a {@link ClientSession} needs of its replica. Called on the Raft thread. */
 public interface SessionHost {

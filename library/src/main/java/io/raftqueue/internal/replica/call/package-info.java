@@ -1,10 +1,8 @@
 /**
- * The life cycle of a call, from admission to response. This package knows its replica only as a {@code SessionHost}.
+ * The life cycle of a call, from its admission to its response. This package knows its replica only as a {@code SessionHost}.
  * {@code backend.OpenCalls} tracks the deadlines.
  *
  * <ul>
- * <li>{@code HeapCapacity} and {@code DiskCapacity} decide whether there is room for the {@code Growth} of a command. Both
- *       divide it among queues and tenants through {@code Shares}.
  * <li>{@code ClientSession} packs commands into numbered batches, sends them to the leader, and resends them after a
  *     failover. {@code BatchLinger} decides when a batch is sent.
  * <li>{@code VersionGate} holds or rejects the next command if a member may be unable to read it.

@@ -38,7 +38,7 @@ import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.TakeLedger;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.Growth;
+import io.raftqueue.internal.replica.capacity.Growth;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.replica.status.DropMonitor;

@@ -182,14 +182,12 @@ public final class Probe {
     }
 
     private Map<String, Long> compact() throws Exception {
-        replica.readBarrier(deadline()).get();
-        node.snapshot().get();
+        snapshotAllCommitted();
         return reclaim();
     }
 
     private Map<String, Long> compactFully() throws Exception {
-        replica.readBarrier(deadline()).get();
-        node.snapshot().get();
+        snapshotAllCommitted();
         long snapshotIndex = log.snapshotIndex();
         Object reclaimer = ServerParts.read(log, "reclaimer");
         for (long end = deadline(); (long) ServerParts.read(reclaimer, "retainedFrom") < snapshotIndex; ) {
@@ -199,6 +197,11 @@ public final class Probe {
             Thread.sleep(SETTLE_MILLIS);
         }
         return reclaim();
+    }
+
+    private void snapshotAllCommitted() throws Exception {
+        replica.readBarrier(deadline()).get();
+        node.snapshot().get();
     }
 
     private Map<String, Long> reclaim() {

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
@@ -9,10 +9,8 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.QueueUsage;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.StoreProgress;
-import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.text.ByteText;
@@ -26,11 +24,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares the disk space above the watermark, so that the largest queue or tenant is refused before the watermark stops all of
- * them. A queue may grow while it holds at most 48 times what remains, and likewise a tenant within its queue. So a
- * lone queue gets 96 % of the space, and a lone tenant 93 %.
- *
- * <p>The log allocates a segment at a time, so the space of the last one is only for tiny queues.
+ * Shares the disk space above the watermark by {@link ShareRule}, so that the largest queue or tenant is refused before the
+ * watermark stops all of them. A lone queue gets 96 % of the space, and a lone tenant 93 %.
  *
  * <p>What remains is the space that a majority of the voters has. A leader with less hands over at its own watermark.
  *
@@ -39,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class DiskCapacity {
     /** The space of a member that has no watermark, or has not reported. It is small enough for sums. */
     public static final long UNLIMITED = PeerMessage.MemberReport.MAX_BYTES;
-
-    private static final ShareRule RULE = new ShareRule(48);
 
     /** Error texts and progress may take this part of the watermark, in equal parts for all queues. */
     private static final int NOTE_RESERVE_DIVISOR = 16;
@@ -67,7 +60,7 @@ public final class DiskCapacity {
 
     public DiskCapacity(QueueUsages usages, LongSupplier nanoTime) {
         this.usages = usages;
-        this.shares = new Shares(new Disk(), RULE, usages, nanoTime);
+        this.shares = new Shares(new Disk(), ShareRule.TENANTS_ON_DISK, usages, nanoTime);
     }
 
     private final class Disk implements Shares.Resource {
@@ -83,8 +76,7 @@ public final class DiskCapacity {
 
         @Override
         public int tenantCount(String queue) {
-            ReplicatedQueueStats stats = usages.state().stats(queue);
-            return stats == null ? 0 : stats.deliveries().tenants();
+            return usages.state().tenantCount(queue, false);
         }
 
         /** The subscribers of a topic share their messages in the log. */
@@ -105,17 +97,20 @@ public final class DiskCapacity {
 
         /** An ack that sends frees the space of its own message, so its targets count as half their size. */
         @Override
-        public long room(long held, long pending, Shares.Claim claim, boolean drains) {
-            return roomOf(drains ? held / 2 : held, pending - claim.overdraft());
+        public long room(long held, long pending, ShareRule.Claim claim, boolean drains) {
+            return roomOf(drains ? held / 2 : held, pending, claim);
         }
     }
 
     private long roomOf(long held, long pending) {
+        return roomOf(held, pending, ShareRule.Claim.NONE);
+    }
+
+    private long roomOf(long held, long pending, ShareRule.Claim claim) {
         // On a disk of only a few segments, a whole one would be too large a part of the capacity.
         long lastSegment = Math.min(preallocationBytes, limit() / 4);
-        return Math.max(
-                RULE.roomWithMargin(held, remaining - pending - lastSegment, limit()),
-                RULE.roomWhileTiny(held, remaining - pending, limit()));
+        return ShareRule.QUEUES_ON_DISK.room(
+                held, new ShareRule.Pool(limit(), remaining - pending, lastSegment), claim);
     }
 
     /** Called regularly, with the current voters. */
@@ -254,7 +249,7 @@ public final class DiskCapacity {
                             nack.delayMillis(),
                             null));
         }
-        growth.notes.bytes = bytes;
+        growth.noteBytes = bytes;
         return submitted;
     }
 
@@ -300,12 +295,12 @@ public final class DiskCapacity {
     /** Counts what an admitted command will add, until {@link #release}. */
     public void reserve(Growth growth) {
         shares.reserve(growth.disk);
-        shares.reserve(growth.notes);
+        shares.addPending(growth.noteBytes);
     }
 
     public void release(Growth growth) {
         shares.release(growth.disk);
-        shares.release(growth.notes);
+        shares.addPending(-growth.noteBytes);
     }
 
     /** Returns a clause that names the largest user, or nothing if the queues are not what fills the disk. */

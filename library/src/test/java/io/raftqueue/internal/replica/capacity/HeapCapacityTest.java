@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import static io.raftqueue.internal.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.command.Subscriptions.subscriber;
@@ -10,20 +10,15 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandBatch;
-import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.PurgeTenant;
-import io.raftqueue.internal.command.QueueMetadata;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.queue.BatchResult;
-import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -31,33 +26,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node with 600,000 bytes of heap has capacity for some ten thousand tracked messages. */
 @Tag("deterministic")
-class HeapCapacityTest {
-    private static final MessageBody PLAIN = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-    private static final MessageBody GROUPED =
-            new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
-
-    private long retainedHeap;
-    private long garbage;
-    private HeapCapacity capacity = new HeapCapacity(
-            new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0),
-            new QueueUsages(() -> this.state),
-            () -> 0);
-    private QueueState state = new QueueState();
-    private long serial;
-    private long time;
-
+class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void delayedMessagesAreBoundedByHeap() {
         assertThat(fillWithDelayed("q")).isBetween(12_000, 50_000);
@@ -157,11 +134,6 @@ class HeapCapacityTest {
                 .isTrue();
         assertThat(isRejected(lease())).isFalse();
         assertUnharmed("healthy");
-    }
-
-    private static Command keyed(String queue, int number) {
-        var message = new MessageBody(new byte[1], "text/plain", Map.of(), 0, "k" + number);
-        return new SendingCommand.SendEach(queue, List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
     }
 
     @Test
@@ -311,15 +283,6 @@ class HeapCapacityTest {
         }
     }
 
-    private static Command keyedAs(String tenant, int number) {
-        return keyedAs(tenant, number, new byte[1]);
-    }
-
-    private static Command keyedAs(String tenant, int number, byte[] payload) {
-        var message = new MessageBody(payload, "text/plain", Map.of(ReservedHeaders.TENANT, tenant), 0, "k" + number);
-        return new SendingCommand.SendEach("t", List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
-    }
-
     @Test
     void fullQueueDoesNotRefuseAnAtomicSendThatAddsNothingToIt() {
         fillWithDelayed("q");
@@ -330,22 +293,6 @@ class HeapCapacityTest {
         assertThat(isRejected(new SendingCommand.SendMany(
                         "q", List.of(plain, new SendingCommand.TargetedSend("q", delayed())))))
                 .isTrue();
-    }
-
-    private int fillWithTenant(String tenant, int batchSize) {
-        int sent = 0;
-        for (; !isRejected(sendAs(tenant, batchSize)) && sent < 100_000; sent += batchSize) {
-            apply(sendAs(tenant, batchSize));
-        }
-        return sent;
-    }
-
-    private static Command sendAs(String tenant, int count) {
-        return new SendingCommand.SendEach("q", Collections.nCopies(count, ofTenant(tenant)));
-    }
-
-    private static SendingCommand.OutgoingMessage ofTenant(String tenant) {
-        return new SendingCommand.OutgoingMessage(PLAIN.withHeaders(Map.of(ReservedHeaders.TENANT, tenant)), -1, -1);
     }
 
     /** A producer of batches is stopped although a single message would still fit. */
@@ -665,85 +612,6 @@ class HeapCapacityTest {
         assertThat(capacity.hasRoomForCopies(state.heapUsage().total())).isFalse();
     }
 
-    private void assertUnharmed(String queue) {
-        apply(new Command.Send(queue, PLAIN));
-        assertThat(List.of(
-                        new DeliveryCommand.Lease(queue, 1, 0, 0, 7),
-                        new Command.Send(queue, GROUPED),
-                        new SendingCommand.SendEach(queue, Collections.nCopies(100, delayed())),
-                        keyed(queue, 0)))
-                .noneMatch(this::isRejected);
-        assertThat(capacity.refusesLeases(queue) || capacity.refusesSends(queue))
-                .isFalse();
-    }
-
-    private int fillWithDelayed(String queue) {
-        int sent = 0;
-        for (int count : List.of(100, 1)) {
-            Command send = new SendingCommand.SendEach(queue, Collections.nCopies(count, delayed()));
-            for (; !isRejected(send) && sent < 100_000; sent += count) {
-                apply(send);
-            }
-        }
-        return sent;
-    }
-
-    /** Returns the number of failed deliveries. */
-    private int failUntilRejected(String queue, NackType failure) {
-        int failed = 0;
-        apply(new Command.Send(queue, PLAIN));
-        while (!isRejected(new DeliveryCommand.Lease(queue, 100, 0, 0, 7)) && failed < 100_000) {
-            failed += fail(queue, failure);
-        }
-        return failed;
-    }
-
-    private int fail(String queue, NackType failure) {
-        apply(new Command.SendAll(queue, Collections.nCopies(100, PLAIN)));
-        var leased =
-                (Result.Leased) apply(capacity.restrict(new DeliveryCommand.Lease(queue, 100, 0, 0, 7), state::stats));
-        apply(new DeliveryCommand.Nack(queue, leased.queueUid(), deliveries(leased), failure, 1_000, null));
-        if (leased.count() < 100) {
-            apply(new Command.Take(queue, 100 - leased.count()));
-        }
-        return leased.count();
-    }
-
-    private static List<DeliveryCommand.Delivery> deliveries(Result.Leased leased) {
-        return LongStream.range(leased.firstId(), leased.firstId() + leased.count())
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                .toList();
-    }
-
-    private static DeliveryCommand.Lease lease() {
-        return new DeliveryCommand.Lease("q", 600, 0, 0, 7);
-    }
-
-    private static SendingCommand.OutgoingMessage delayed() {
-        return new SendingCommand.OutgoingMessage(PLAIN, 1_000, -1);
-    }
-
-    private static Command sendDelayed() {
-        return new SendingCommand.SendEach("q", List.of(delayed()));
-    }
-
-    private boolean isRejected(Command command) {
-        return rejection(command) != null;
-    }
-
-    private RaftQueueException rejection(Command command) {
-        capacity.refresh();
-        return capacity.rejection(command, Growth.of(command, state::stats));
-    }
-
-    private Result apply(Command command) {
-        serial++;
-        var batch = new CommandBatch(new UUID(1, 1), 1, serial, List.of(command));
-        return ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
-                .results()
-                .get(0);
-    }
-
     @Test
     void messagesWithoutATenantAreRejectedLikeALargeTenant() {
         apply(sendAs("small", 1));
@@ -840,118 +708,6 @@ class HeapCapacityTest {
                         .errorCause())
                 .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "t"));
         assertThat(capacity.refusesSends("t")).isTrue();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {20, 200})
-    void anyNumberOfLargeTenantsLeavesRoomForANewOne(int tenants) {
-        for (int batchSize : List.of(10, 1)) {
-            for (long before = -1; before < serial; ) {
-                before = serial;
-                for (int i = 0; i < tenants; i++) {
-                    if (!isRejected(sendAs("large" + i, batchSize))) {
-                        apply(sendAs("large" + i, batchSize));
-                    }
-                }
-            }
-        }
-
-        assertThat(rejection(sendAs("new", 10))).isNull();
-        assertThat(rejection(sendAs("large19", 1)).errorCause())
-                .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "q", "large19"));
-    }
-
-    @Test
-    void largeBatchesToEmptyQueuesLeaveTheMarginToSmallTenants() {
-        fillWithLabelsExcept(200_000);
-        fillWithTenants("q", 2, 100);
-
-        for (int queue = 1; queue < 12; queue++) {
-            Command batch = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(2_500, delayed()));
-            if (!isRejected(batch)) {
-                apply(batch);
-            }
-        }
-
-        assertThat(rejection(sendAs("new", 1))).isNull();
-        assertThat(rejection(keyed("idle0", 0))).isNull();
-    }
-
-    /** The first tables of ten queues take far more than a message, and the publisher cannot split its request. */
-    @Test
-    void aPublishToEmptySubscribersFitsIntoTheMargin() {
-        apply(subscribe("t", 10));
-        fillWithLabelsExcept(200_000);
-        fillWithTenants("q", 2, 100);
-        for (int tenant = 0; !isRejected(sendAs("small" + tenant, 20)); tenant++) {
-            apply(sendAs("small" + tenant, 20));
-        }
-        for (int queue = 0; queue < 12; queue++) {
-            fillWithTenants("idle" + queue, 1, 100);
-        }
-
-        assertThat(isRejected(new SendingCommand.SendEach("s0", Collections.nCopies(1_500, delayed()))))
-                .as("a batch of the same size")
-                .isTrue();
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
-                .isNull();
-    }
-
-    /** The topic holds the keys, and is the largest of the queues that a send grows. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void smallQueuesThatUseTheirOverdraftLeaveRoomForASmallTenant(boolean withKeys) {
-        apply(subscribe("t", subscriber("q", false)));
-        fillWithLabelsExcept(20_000);
-        int sent = 0;
-        for (long before = -1; before < serial; ) {
-            before = serial;
-            for (int tenant = 0; tenant < 8; tenant++) {
-                Command send = withKeys
-                        ? keyedAs("large" + tenant, sent++)
-                        : new SendingCommand.SendEach("t", List.of(ofTenant("large" + tenant)));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
-            }
-            for (int queue = 0; queue < 12; queue++) {
-                Command send = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(8, delayed()));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
-            }
-        }
-
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
-                .isNull();
-    }
-
-    /** Leaves these bytes beside the margin of a heap of 32 MB. Labels stand for the messages of many medium queues. */
-    private void fillWithLabelsExcept(long bytes) {
-        long heap = 32 << 20;
-        var usages = new QueueUsages(() -> this.state);
-        capacity = new HeapCapacity(new HeapBudget(heap), usages, () -> 0);
-        IntStream.range(0, 12).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
-        long belowMargin = heap / 16 * 11 / 64 * 63;
-        for (int label = 0; capacity.used() + usages.promisedHeap() < belowMargin - bytes; label++) {
-            var labels = Map.of("tag:" + label, "v".repeat(QueueMetadata.MAX_VALUE_LENGTH));
-            var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, null, labels, Set.of(), 0);
-            apply(new Command.Configure("medium" + label / 50, Map.of(), options));
-            capacity.refresh();
-        }
-    }
-
-    private void fillWithTenants(String queue, int tenants, int batchSize) {
-        for (long before = -1; before < serial; ) {
-            before = serial;
-            for (int tenant = 0; tenant < tenants; tenant++) {
-                Command send =
-                        new SendingCommand.SendEach(queue, Collections.nCopies(batchSize, ofTenant("large" + tenant)));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
-            }
-        }
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
@@ -19,7 +19,6 @@ import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
-import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.TenantUsage;
@@ -37,21 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
- * have a priority, a name, a tenant or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose
- * heap they filled would fail, and again on every restart. So it first rejects sends of such messages, and later leases of
- * untracked ones.
- *
- * <p>Only the queues that are responsible are rejected. Beyond both limits lies a reserve, and a queue may grow into it
- * while it holds at most twice of what remains. So each queue that fills up leaves a third to the others.
- *
- * <p>Within a queue, the large tenants are rejected first: each leaves a ninth of what remained to the others.
- *
- * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
- *
- * <p>Every member stores what any accepts, so the limits are those of the voter with the smallest heap.
- *
- * <p>However full the heap is, each queue may lease a few messages from {@link MemoryLimits#leaseReserve}.
+ * Shares the heap by {@link ShareRule}. A node whose heap was filled by tracked messages and idempotency keys would fail, and
+ * again on every restart. So it first refuses sends that add them, and later leases of untracked messages. The package
+ * description lists the steps.
  *
  * <p>Outcomes cause no rejection. They take what the rest of the state leaves: see {@link #outcomeLimit}.
  *
@@ -59,10 +46,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class HeapCapacity implements AutoCloseable {
     private static final long MESSAGE_BYTES = Growth.MESSAGE_BYTES;
-
-    private static final ShareRule QUEUES = new ShareRule(2);
-    private static final ShareRule TENANTS = new ShareRule(8);
-    private static final ShareRule LOG_INDEX = new ShareRule(16);
 
     /** What the lease reserve sets aside for one message, which may fail and get an error text. */
     private static final int RESERVED_LEASE_BYTES = 48;
@@ -78,9 +61,6 @@ public final class HeapCapacity implements AutoCloseable {
     /** Records free their heap by the page, so forgetting fewer would often free nothing. */
     private static final int MIN_FORGOTTEN_RECORDS = 128;
 
-    /** Records that all queues share can grow without admission. They may take only seven eighths of the reserve. */
-    private static final int GUARANTEED_RESERVE_DIVISOR = 8;
-
     /** However much is promised to idle queues, the large ones leave this part of the heap to the smaller ones. */
     private static final int MIN_RESERVE_DIVISOR = 32;
 
@@ -93,7 +73,8 @@ public final class HeapCapacity implements AutoCloseable {
     private static final String REMEDY = "It recovers as its messages are acknowledged and its keys expire; or requeue"
             + " or delete its dead letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
 
-    private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
+    /** Users may have configured this logger under the name that earlier releases gave it. */
+    private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.internal.replica.call.HeapCapacity");
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private final MemoryLimits ownLimits;
@@ -131,7 +112,7 @@ public final class HeapCapacity implements AutoCloseable {
 
     public HeapCapacity(HeapBudget budget, QueueUsages usages, LongSupplier nanoTime) {
         this.usages = usages;
-        this.shares = new Shares(new Heap(), TENANTS, usages, nanoTime);
+        this.shares = new Shares(new Heap(), ShareRule.TENANTS_ON_HEAP, usages, nanoTime);
         this.ownLimits = budget.limits();
         this.nanoTime = nanoTime;
         this.nextCollection = nanoTime.getAsLong();
@@ -163,7 +144,7 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     private boolean isIndexPlentiful() {
-        return LOG_INDEX.allows(logIndexBytes, 1, limits.logIndex() - logIndexBytes);
+        return ShareRule.LOG_INDEX.allows(logIndexBytes, 1, limits.logIndex() - logIndexBytes);
     }
 
     /** This node's own limit has been applied while the batch was collected. */
@@ -266,7 +247,7 @@ public final class HeapCapacity implements AutoCloseable {
 
         @Override
         public int tenantCount(String queue) {
-            return usages.state().tenantCount(queue);
+            return usages.state().tenantCount(queue, true);
         }
 
         @Override
@@ -280,44 +261,38 @@ public final class HeapCapacity implements AutoCloseable {
         }
 
         @Override
-        public long room(long held, long pending, Shares.Claim claim, boolean drains) {
+        public long room(long held, long pending, ShareRule.Claim claim, boolean drains) {
             return roomOfQueues(held, pending, claim, drains);
         }
     }
 
     private long roomOfQueues(long held, long pending, boolean drains) {
-        return roomOfQueues(held, pending, Shares.Claim.NONE, drains);
+        return roomOfQueues(held, pending, ShareRule.Claim.NONE, drains);
     }
 
-    /** Only tiny queues may use what is {@linkplain QueueUsages#promisedHeap promised}. */
-    private long roomOfQueues(long held, long pending, Shares.Claim claim, boolean drains) {
-        long ceiling = limits.stateWithReserve();
-        return Math.max(
-                roomBelow(unpromisedCeiling(), held, pending, claim, drains),
-                QUEUES.roomWhileTiny(held, ceiling - state.used() - pending + claim.overdraft(), ceiling));
+    private long roomOfQueues(long held, long pending, ShareRule.Claim claim, boolean drains) {
+        return roomBelow(unpromisedCeiling(), held, pending, claim, drains);
     }
 
-    /** In a heap that is small for its number of queues, half of what they leave remains for their content. */
+    /**
+     * Returns the capacity without what is {@linkplain QueueUsages#promisedHeap promised} to idle queues. In a heap that is small
+     * for its number of queues, half of what they leave remains for their content.
+     */
     private long unpromisedCeiling() {
         long forContent = Math.max(0, limits.stateWithReserve() - usage.fixed());
         return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
     }
 
-    private long roomBelow(long ceiling, long held, long pending, Shares.Claim claim, boolean drains) {
-        long limit = limitBelow(ceiling, drains);
+    private long roomBelow(long ceiling, long held, long pending, ShareRule.Claim claim, boolean drains) {
+        long capacity = limits.stateWithReserve();
         long used = state.used() + pending;
-        long remaining = ceiling - used;
-        long guaranteed = (remaining + charged(usage.shared())) / GUARANTEED_RESERVE_DIVISOR;
-        long inReserve = Math.max(
-                QUEUES.roomWithRationedMargin(
-                        held, remaining, limits.stateWithReserve(), claim.overdraft(), claim.queues()),
-                QUEUES.roomWithRationedMargin(
-                        held,
-                        guaranteed,
-                        limits.stateWithReserve() / GUARANTEED_RESERVE_DIVISOR,
-                        claim.overdraft() / GUARANTEED_RESERVE_DIVISOR,
-                        claim.queues()));
-        return Math.max(limit - used + claim.overdraft(), inReserve);
+        var pool = new ShareRule.Pool(
+                capacity,
+                capacity - used,
+                capacity - ceiling,
+                limitBelow(ceiling, drains) - used,
+                charged(usage.shared()));
+        return ShareRule.QUEUES_ON_HEAP.room(held, pool, claim);
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
@@ -515,7 +490,7 @@ public final class HeapCapacity implements AutoCloseable {
                         limits.stateWithReserve(),
                         usage.fixed() + pending,
                         shares.pending() + pending,
-                        Shares.Claim.NONE,
+                        ShareRule.Claim.NONE,
                         true)) {
             return null;
         }
@@ -536,7 +511,7 @@ public final class HeapCapacity implements AutoCloseable {
         long remaining = limits.logIndex() - logIndexBytes;
         for (String queue : disk.queues) {
             long held = (long) ((double) logIndexBytes * usages.of(queue).disk() / Math.max(1, usages.diskBytes()));
-            if (held > 0 && !LOG_INDEX.allows(held, 1, remaining)) {
+            if (held > 0 && !ShareRule.LOG_INDEX.allows(held, 1, remaining)) {
                 return new OverloadedException(
                         ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
                         "not stored: queue " + queue + " has used up its share of " + heapName()

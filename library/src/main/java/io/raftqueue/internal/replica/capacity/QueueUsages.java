@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.queue.QueueState;

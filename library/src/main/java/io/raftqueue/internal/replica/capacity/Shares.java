@@ -1,9 +1,9 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.Subscriber;
-import io.raftqueue.internal.heap.ShareRule;
 import io.raftqueue.internal.queue.TenantUsage;
+import io.raftqueue.internal.replica.capacity.ShareRule.Claim;
 import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.Shortage;
 import java.util.Collection;
@@ -30,17 +30,6 @@ import org.jspecify.annotations.Nullable;
 final class Shares {
     /** Less room than this fits no message of a tenant, so the queue is full for all of them. */
     private static final long MIN_BYTES = Growth.MESSAGE_BYTES + Growth.TENANT_BYTES + Growth.NEW_TENANT_BYTES;
-
-    /** A user is small while it holds less than this part of the average. */
-    private static final int SMALL_DIVISOR = 4;
-
-    /** Overdrafts are multiples of this part of what all hold, which is at most a quarter of the {@link ShareRule}'s margin. */
-    private static final int OVERDRAFT_DIVISOR = 256;
-
-    private static final int OVERDRAFT_OF_SMALL_QUEUE = 2;
-
-    /** The small queues may use up theirs together, and their small tenants must outlast that. */
-    private static final int OVERDRAFT_OF_SMALL_TENANT = 3;
 
     private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_REMEMBERED = 256;
@@ -78,16 +67,6 @@ final class Shares {
          * @param drains whether the command helps to empty a queue, which may have a higher limit
          */
         long room(long held, long pending, Claim claim, boolean drains);
-    }
-
-    /**
-     * What entitles a command to the margin of a resource.
-     *
-     * @param overdraft see {@link Shares#overdraft}
-     * @param queues how many queues it grows
-     */
-    record Claim(long overdraft, int queues) {
-        static final Claim NONE = new Claim(0, 1);
     }
 
     /** @param tenant null for the whole queue, and empty for its messages without a tenant */
@@ -174,24 +153,12 @@ final class Shares {
         return excess;
     }
 
+    /** Thread-safe without a tenant. */
     private Claim claim(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
-        return new Claim(overdraft(queues, held, tenant, more), queues.size());
-    }
-
-    /**
-     * Large users stop just short of the limit, and growth that needs no admission, such as that of the log's index, takes the rest.
-     * A small queue or tenant must outlast that. Thread-safe without a tenant.
-     */
-    private long overdraft(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
-        long unit = resource.occupied() / OVERDRAFT_DIVISOR;
-        if (tenant != null && isSmall(tenant.bytes() + more, held, tenantCount(queues))) {
-            return OVERDRAFT_OF_SMALL_TENANT * unit;
-        }
-        return isSmall(held + more, resource.heldByAll(), usages.all().size()) ? OVERDRAFT_OF_SMALL_QUEUE * unit : 0;
-    }
-
-    private static boolean isSmall(long own, long all, int users) {
-        return own < all / Math.max(1, users) / SMALL_DIVISOR;
+        boolean smallQueue = ShareRule.isSmall(
+                held + more, resource.heldByAll(), usages.all().size());
+        boolean smallTenant = tenant != null && ShareRule.isSmall(tenant.bytes() + more, held, tenantCount(queues));
+        return new Claim(ShareRule.overdraft(resource.occupied(), smallQueue, smallTenant), queues.size());
     }
 
     private int tenantCount(Collection<String> queues) {
@@ -210,7 +177,7 @@ final class Shares {
     }
 
     private long tenantRoom(long ofTenant, long ofQueues, long room) {
-        return tenantRule.roomWithMargin(ofTenant, room, ofQueues + room);
+        return tenantRule.room(ofTenant, new ShareRule.Pool(ofQueues + room, room, 0), Claim.NONE);
     }
 
     /** Returns null if neither these queues nor the command have tenants. */
@@ -250,6 +217,11 @@ final class Shares {
 
     void release(ResourceGrowth added) {
         count(added, -added.bytes);
+    }
+
+    /** Counts bytes in flight that belong to no user's share; negative ones end that. */
+    void addPending(long bytes) {
+        pending += bytes;
     }
 
     private void count(ResourceGrowth added, long bytes) {

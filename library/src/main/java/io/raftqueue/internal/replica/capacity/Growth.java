@@ -1,4 +1,4 @@
-package io.raftqueue.internal.replica.call;
+package io.raftqueue.internal.replica.capacity;
 
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
@@ -42,8 +42,8 @@ public final class Growth {
     /** Its bytes are the encoded size of the command without results, or 0 if it stores no new message. */
     final ResourceGrowth disk = new ResourceGrowth();
 
-    /** The results, error texts and progress that {@link #disk} does not include. Set at admission, which may drop them. */
-    final ResourceGrowth notes = new ResourceGrowth();
+    /** The bytes of results, error texts and progress, which {@link #disk} does not include. Set at admission, which may drop them. */
+    long noteBytes;
 
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
@@ -233,8 +233,13 @@ public final class Growth {
         return heap.bytes;
     }
 
+    /** Returns the encoded size of the command without results, or 0 if it stores no new message. */
+    public long diskBytes() {
+        return disk.bytes;
+    }
+
     /** Returns the number of messages for topics, each multiplied by the subscriptions of its topic. */
-    long copies() {
+    public long copies() {
         return copies;
     }
 
