@@ -339,6 +339,32 @@ def fill_outcomes(node):
             rest(pending + "ack", {"result": "late"}), lookups[-1]]
 
 
+def fill_long_jobs(node):
+    """Creates jobs that have progress, are cancelled or are postponed. Returns the requests that reveal them."""
+    do = node.do
+    do(rest("PUT /queues/exports", {"keepOutcomes": "7d", "lease": "12h", "retryDelay": "0s"}))
+    ids = do(rest("POST /queues/exports/messages:batch", ["running", "cancelled", "postponed", "failed", "removed"]))["ids"]
+    running, cancelled, postponed, failed = [lease_one(node, "exports") for _ in range(4)]
+    for done, delivery in enumerate((running, running, cancelled, postponed, failed)):
+        do(rest(delivery + "progress", {"progress": {"done": done, "total": 10}}))
+    do(rest(postponed + "release?delay=30d"))
+    do(rest(failed + "nack?error=try+again"))
+    for each in (ids[1], ids[4]):
+        do(rest(f"POST /queues/exports/messages/{each}/cancel"))
+
+    lookups = [rest(f"GET /queues/exports/messages/{each}/outcome") for each in ids]
+    return [*lookups, rest(cancelled + "progress", {"progress": "refused"}), rest(cancelled + "release"), rest(running + "release"),
+            rest(f"POST /queues/exports/messages/{ids[2]}/release"), rest("POST /queues/exports/lease?max=10"), *lookups]
+
+
+def fill_alternating_queues(node):
+    """Creates queues whose messages alternate in the log, which gives their file offsets. Returns the requests that read them."""
+    names = [f"lane-{number}" for number in range(3)]
+    for number in range(5):
+        node.do(rest("POST /messages", {"sends": [{"queue": name, "payload": f"{name} {number}"} for name in names]}))
+    return [rest(f"POST /queues/{name}/receive?max=10") for name in names]
+
+
 def fill(node):
     """Creates every kind of state. Returns the requests that settle, or settled, its deliveries, and that continue its work."""
     do = node.do
@@ -418,7 +444,8 @@ def fill(node):
     do(sqs("SetQueueAttributes", "steps.fifo", Attributes={"DelaySeconds": "900"}))
     do(sqs("SendMessage", "steps.fifo", MessageBody="c1", MessageGroupId="c"))
     return [acked, rest(held + "ack"), sqs("DeleteMessage", "events", ReceiptHandle=handle),
-            *fill_level_8(node), *fill_tenants(node), *fill_topics(node), *fill_outcomes(node)]
+            *fill_level_8(node), *fill_tenants(node), *fill_topics(node), *fill_outcomes(node),
+            *fill_long_jobs(node), *fill_alternating_queues(node)]
 
 
 def listings(queues):
@@ -517,6 +544,7 @@ def record_compacted(requests):
             return not first.exists()
 
         wait_until(is_compacted)
+        wait_until(lambda: any(Path("compacted").glob("*.offsets")))
     archive("compacted")
     record("compacted", requests, ["compacted", shutil.copytree("compacted", "compacted-copy")])
 

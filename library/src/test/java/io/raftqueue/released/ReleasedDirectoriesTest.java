@@ -228,6 +228,9 @@ class ReleasedDirectoriesTest {
             assertThat(directory)
                     .isDirectoryContaining("glob:**carried-*.seg")
                     .isDirectoryNotContaining("glob:**log-000000000001.seg");
+            if (Releases.since("2b81866c").contains(release)) {
+                assertThat(directory).isDirectoryContaining("glob:**carried-*.offsets");
+            }
             assertResponses(release + "-compacted-responses.jsonl", node);
         }
     }

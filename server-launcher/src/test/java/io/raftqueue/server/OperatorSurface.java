@@ -169,7 +169,18 @@ final class OperatorSurface {
             "POST /queues/reports/lease?lease=1h",
             "POST /queues/reports/deliveries/{receipt}/reject?reason=broken",
             "GET /queues/reports/messages/{id}/outcome",
-            "GET /queues/reports");
+            "GET /queues/reports",
+            "POST /queues/reports/messages long",
+            "POST /queues/reports/lease?lease=1h",
+            "POST /queues/reports/deliveries/{receipt}/progress {\"progress\":{\"done\":1,\"total\":2}}",
+            "POST /queues/reports/deliveries/{receipt}/release",
+            "POST /queues/reports/lease?lease=1h",
+            "GET /queues/reports/messages/{id}",
+            "GET /queues/reports/messages/{id}/outcome",
+            "POST /queues/reports/messages/{id}/cancel",
+            "POST /queues/reports/deliveries/{receipt}/extend?lease=2h",
+            "POST /queues/reports/deliveries/{receipt}/progress {\"progress\":2}",
+            "POST /queues/reports/deliveries/{receipt}/release?delay=5m");
 
     /** Run in this order against that node, with their output in a pipe. Append new commands at the end. */
     private static final List<String> COMMANDS = List.of(
@@ -221,7 +232,10 @@ final class OperatorSurface {
             "work answers --until-empty --result -- cat",
             "outcome answers --key=Q-1",
             "send answers question --key=Q-1 --wait --json",
-            "outcome answers --key=none");
+            "outcome answers --key=none",
+            "send answers cancelled",
+            "cancel answers --id={id}",
+            "outcome answers {id}");
 
     /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
     private static final Map<String, String> INVALID_VALUES = Map.ofEntries(

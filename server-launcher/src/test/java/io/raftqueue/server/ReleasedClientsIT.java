@@ -16,6 +16,7 @@ import io.raftqueue.RateLimit;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
+import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Subscription;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -125,6 +126,17 @@ class ReleasedClientsIT {
     }
 
     @ParameterizedTest
+    @ReleasesSince(value = "2b81866c", live = true)
+    void itsJavaClientAndCommandsUseLevel10(String release) throws Exception {
+        start(release);
+        assertPrints(Level10Program.class, Level10Program.EXPECTED);
+
+        succeeds("send exports waiting");
+        succeeds("cancel exports --id=2");
+        assertThat(run("outcome exports 2").awaitExit()).as("cancelled").isEqualTo(7);
+    }
+
+    @ParameterizedTest
     @ReleasesSince(value = "2d4fa509", live = true)
     void itsCommandsMoveMessagesAndInspectTheCluster(String release) throws Exception {
         start(release);
@@ -182,6 +194,43 @@ class ReleasedClientsIT {
 
     private Launch launch() {
         return Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower)));
+    }
+
+    /** Uses what release 2b81866c added to the client, and no newer API. */
+    static final class Level10Program {
+        static final List<String> EXPECTED =
+                List.of("checkpoint page 7", "progress page 7", "refused CANCELLED", "outcome CANCELLED");
+
+        private Level10Program() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()));
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to("http://" + args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                RaftQueue<String> exports = client.queue("exports", PayloadCodec.string());
+                exports.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
+                long id = exports.send("export");
+                Delivery<String> first = exports.lease();
+                first.progress("page 7");
+                first.release();
+
+                Delivery<String> second = exports.lease();
+                System.out.println("checkpoint " + second.checkpoint(String.class));
+                System.out.println("progress " + exports.progress(id, String.class));
+                exports.cancel(id);
+                second.extend(Duration.ofHours(2)); // learns of the cancellation
+                try {
+                    second.progress("page 8");
+                } catch (StaleDeliveryException expected) {
+                    System.out.println("refused " + expected.errorCause().code().name());
+                }
+                second.release();
+                System.out.println("outcome " + exports.outcome(id).state());
+            }
+        }
     }
 
     /** Uses what release c93a9305 added to the client, and no newer API. */

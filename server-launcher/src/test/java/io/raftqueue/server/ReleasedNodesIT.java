@@ -12,6 +12,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
+import io.raftqueue.server.ReleasedClientsIT.Level10Program;
 import io.raftqueue.server.ReleasedClientsIT.Level7Program;
 import io.raftqueue.server.ReleasedClientsIT.Level8Program;
 import io.raftqueue.server.ReleasedClientsIT.Level9Program;
@@ -231,6 +232,9 @@ class ReleasedNodesIT {
         assertPrints(Level8Program.class, cluster.httpAddress(2), Level8Program.EXPECTED);
         if (Releases.since("c93a9305").contains(release)) {
             assertPrints(Level9Program.class, cluster.httpAddress(2), Level9Program.EXPECTED);
+        }
+        if (Releases.since("2b81866c").contains(release)) {
+            assertPrints(Level10Program.class, cluster.httpAddress(2), Level10Program.EXPECTED);
         }
         awaitEqualHashes(cluster);
     }

@@ -11,6 +11,8 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RateLimit;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
@@ -25,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -32,6 +35,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,6 +183,29 @@ class ReleasedStarterTest {
                 .filteredOn(queue -> queue.name().equals("expiring"))
                 .extracting(QueueStats::expired)
                 .containsExactly(1L));
+    }
+
+    @ParameterizedTest
+    @ReleasesSince("2b81866c")
+    @Tag("gate")
+    void aRunningInstanceTakesOverFromTheNotesOfTheRelease(String release) throws IOException {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        StarterRecorder.startSubscriber(applications, node, "type=paid", "5m");
+        RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+        RaftQueue<String> billing = node.queue("billing", PayloadCodec.string());
+        orders.addSubscription(Subscription.of("billing").filter(List.of(StarterRecorder.CANARY_FILTER)));
+        billing.changeSettings(Map.of("lease", StarterRecorder.CANARY_LEASE));
+
+        for (String line : recorded(release, "handover.tsv")) {
+            String[] note = line.split("\t");
+            node.queue("billing.handover", PayloadCodec.string())
+                    .send(note[1], SendOptions.none().name(note[0]).timeToLive(Duration.ofMinutes(20)));
+        }
+
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            assertThat(orders.subscriptions().get(0).subscription().filter()).containsExactly("type=paid");
+            assertThat(billing.settings()).containsEntry("lease", "5m");
+        });
     }
 
     private static List<Instant> ticks(String... times) {

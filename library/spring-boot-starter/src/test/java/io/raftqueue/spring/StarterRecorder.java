@@ -7,6 +7,7 @@ import io.raftqueue.Delivery;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
@@ -28,6 +29,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import javax.sql.DataSource;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -35,7 +37,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Records the API, the properties, the outbox tables and a job timer of the starter on the class path, for {@link
+ * Records the API, the properties, the outbox tables, handover notes and a job timer of the starter on the class path, for {@link
  * ReleasedStarterTest} and {@link MariaDbOutboxTest}. It needs MariaDB.
  * {@code java -cp TEST-CLASS-PATH io.raftqueue.spring.StarterRecorder library/src/test/resources/released/COMMIT}
  */
@@ -46,6 +48,11 @@ final class StarterRecorder {
     static final String CRON = "*/10 * * * * *";
     static final String ZONE = "Europe/Berlin";
 
+    /** The values for which the handover notes were recorded. */
+    static final String CANARY_FILTER = "type=paid,shipped";
+
+    static final String CANARY_LEASE = "7m";
+
     private StarterRecorder() {}
 
     public static void main(String[] args) throws Exception {
@@ -55,6 +62,7 @@ final class StarterRecorder {
         try {
             Files.write(Path.of(args[0] + "-outbox.sql"), h2Outbox(applications));
             Files.write(Path.of(args[0] + "-outbox-mariadb.sql"), mariaDbOutbox(applications));
+            Files.write(Path.of(args[0] + "-handover.tsv"), handoverNotes(applications));
         } finally {
             applications.afterEach(null);
         }
@@ -145,6 +153,32 @@ final class StarterRecorder {
             template.sendOnCommit("expiring", "brief", none.timeToLive(Duration.ofMillis(1)));
             template.sendOnCommit("shared", "of a tenant", none.tenant("acme"));
         });
+    }
+
+    @SuppressWarnings("UnusedMethod") // the starter finds listeners by reflection
+    static class Subscriber {
+        @QueueListener(value = "billing", topic = "orders", filter = "${filter}")
+        void bill(String event) {}
+    }
+
+    /** Starts an instance that declares a filter and a lease for the queue {@code billing}. */
+    static ConfigurableApplicationContext startSubscriber(
+            Applications applications, RaftNode node, String filter, String lease) {
+        return applications.start(
+                List.of(Subscriber.class, StarterOnly.class),
+                context -> context.getBeanFactory().registerSingleton("node", node),
+                "filter=" + filter,
+                "raftqueue.queues.billing.lease=" + lease);
+    }
+
+    /** Returns the name and the text of each note that a withdrawn canary leaves, separated by a tab. */
+    private static List<String> handoverNotes(Applications applications) {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        startSubscriber(applications, node, "type=paid", "5m").close();
+        startSubscriber(applications, node, CANARY_FILTER, CANARY_LEASE).close();
+        return node.queue("billing.handover", PayloadCodec.string()).browse(10).stream()
+                .map(note -> note.name() + "\t" + note.payload())
+                .toList();
     }
 
     static RaftNode startNode(Path directory) throws InterruptedException {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 public class ReleasedLevelsTest {
-    public static final int RELEASED = CommandCodec.LEVEL_9;
+    public static final int RELEASED = CommandCodec.LEVEL_10;
     public static final String ADVICE =
             "levels up to " + RELEASED + " are released: anything new or changed belongs to level " + (RELEASED + 1);
 
@@ -39,7 +39,9 @@ public class ReleasedLevelsTest {
                         8,
                         "36 37 38 39 40 41 42 43 44",
                         9,
-                        "45 46 47 48 49 50"));
+                        "45 46 47 48 49 50",
+                        10,
+                        "51 52 53 54"));
     }
 
     @Test

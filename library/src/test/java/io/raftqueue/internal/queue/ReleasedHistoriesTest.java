@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.AckWithResults;
+import io.raftqueue.internal.command.CancelMessage;
 import io.raftqueue.internal.command.CancelRedrive;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
@@ -11,7 +12,9 @@ import io.raftqueue.internal.command.CommandTag;
 import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ExtendExpiry;
+import io.raftqueue.internal.command.ForgetRecords;
 import io.raftqueue.internal.command.LimitOutcomes;
+import io.raftqueue.internal.command.MergeBuckets;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.OutcomeLookup;
@@ -28,6 +31,7 @@ import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.ShortenDelays;
 import io.raftqueue.internal.command.StartRedrive;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.Subscribe;
@@ -98,6 +102,10 @@ class ReleasedHistoriesTest {
         "9, 2, 5, 145b8098-67594772",
         "9, 3, 5, 3f77bd62-96be4c85",
         "9, 4, 5, 45c90745-8d1ee4ad",
+        "10, 1, 5, 12c58b12-af663049",
+        "10, 2, 5, 5714271c-6959f76f",
+        "10, 3, 5, d5c748e8-0b658941",
+        "10, 4, 5, e15abcfa-e1a7d36a",
     })
     void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
         assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
@@ -129,6 +137,10 @@ class ReleasedHistoriesTest {
         "9, 12, 60, be70fd2b-b3781dcc",
         "9, 21, 4000, 1944e310-840a1b77",
         "9, 22, 4000, 17130ca7-5f475f10",
+        "10, 11, 60, 83acf2c8-27d36473",
+        "10, 12, 60, 968786ab-1705be3e",
+        "10, 21, 4000, 98378bc9-c7f3ee56",
+        "10, 22, 4000, 63ff9442-24a05cb6",
     })
     @Tag("gate")
     void replayOfLargeBatchesMatchesTheRelease(int level, long seed, int size, String checksums) {
@@ -136,7 +148,7 @@ class ReleasedHistoriesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {7, 8, 9})
+    @ValueSource(ints = {7, 8, 9, 10})
     void historiesContainEveryCommandOfTheirLevel(int level) {
         var history = new History(level, 2, 5);
         history.run();
@@ -313,6 +325,7 @@ class ReleasedHistoriesTest {
                 case 7 -> level7Command();
                 case 8 -> level8Command();
                 case 9 -> level9Command();
+                case 10 -> level10Command();
                 default -> anyCommand();
             };
         }
@@ -427,6 +440,28 @@ class ReleasedHistoriesTest {
                 case 22 -> new LimitOutcomes(queue, 1 + random.nextInt(3_000));
                 default -> level8Command();
             };
+        }
+
+        private Command level10Command() {
+            String queue = queue();
+            return switch (random.nextInt(40)) {
+                case 0, 1, 2, 3 -> storeProgress();
+                case 4, 5 -> new CancelMessage(queue, idIn(queue, StoredState.LEASED, StoredState.DELAYED));
+                case 6 ->
+                    random.nextBoolean()
+                            ? new ForgetRecords(queue, random.nextInt(size), random.nextInt(size))
+                            : new MergeBuckets(queue, MergeBuckets.MIN_LIMIT + random.nextInt(size));
+                default -> level9Command();
+            };
+        }
+
+        private Command storeProgress() {
+            if (leased.isEmpty()) {
+                return new DeliveryCommand.PassTime("q0");
+            }
+            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
+            var delivery = new DeliveryCommand.Delivery(run.firstId() + random.nextInt(run.count()), run.entry());
+            return new StoreProgress(queueOf(run.queueUid(), "q0"), run.queueUid(), delivery, message(null));
         }
 
         private String tenant() {

@@ -55,7 +55,15 @@ class ReleasedRulesTest {
                     Rule.TENANTS,
                     Rule.DELAYS_RELEASES,
                     Rule.RECORDS_FIRST_LEASE,
-                    Rule.KEYS_FOLLOW_HEAP));
+                    Rule.KEYS_FOLLOW_HEAP),
+            10,
+            List.of(
+                    Rule.NAMES_WHAT_IS_FULL,
+                    Rule.COUNTS_KEYS_OF_TENANTS,
+                    Rule.WEIGHS_LEASES,
+                    Rule.NAMES_THROUGH_TOPICS,
+                    Rule.KEEPS_OUTCOME_KEYS,
+                    Rule.LIMITS_TAKES_OF_REQUEST));
 
     @Test
     void rulesAreFrozen() {
