@@ -259,12 +259,12 @@
     </profile>
 
     <profile>
-      <!-- Mutation testing of the pure state, the worker's state machine and the client's lanes: .ci/run mutation. Each
-           surviving mutant runs every test that covers it, so only fast tests take part. -->
+      <!-- Mutation testing of the pure state, the worker's state machine, the client's lanes, the shares, the log's offsets and
+           catching up: .ci/run mutation. Each surviving mutant runs every test that covers it, so only fast tests take part. -->
       <id>mutation</id>
       <properties>
         <!-- -Dmutation.classes='*.DeliveryRules*' -Dmutation.threshold=0 tries one class. -->
-        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*</mutation.classes>
+        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*,io.raftqueue.internal.replica.capacity.Share*,io.raftqueue.internal.log.BodyOffsets*,io.raftqueue.internal.membership.CatchUp</mutation.classes>
         <mutation.threshold>80</mutation.threshold>
       </properties>
       <build>
@@ -300,6 +300,9 @@
                 <test>io.raftqueue.internal.queue.*Test</test>
                 <test>io.raftqueue.internal.node.worker.*Test</test>
                 <test>io.raftqueue.internal.remote.client.*Test</test>
+                <test>io.raftqueue.internal.replica.capacity.*Test</test>
+                <test>io.raftqueue.internal.log.WideLogTest</test>
+                <test>io.raftqueue.internal.membership.*Test</test>
               </targetTests>
               <includedGroups>
                 <group>deterministic</group>

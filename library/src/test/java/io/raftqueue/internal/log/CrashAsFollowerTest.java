@@ -24,6 +24,7 @@ class CrashAsFollowerTest {
     }
 
     @Test
+    @Tag("gate")
     void powerCuts() {
         int truncations = 0;
         int installs = 0;

@@ -32,9 +32,20 @@ class CrashAtEveryOperationTest {
     }
 
     @Test
+    @Tag("gate")
     void recoveredLogIsPrefixWithAllDurableEntries() {
+        assertThat(checkRecoveries(1, 1)).isGreaterThan(500);
+    }
+
+    @Test
+    void recoveredLogsOfMoreRunsArePrefixes() {
+        assertThat(checkRecoveries(2, 6)).isGreaterThan(4_500);
+    }
+
+    /** Returns the number of recoveries that it checked. */
+    private static int checkRecoveries(long firstSeed, long lastSeed) {
         int recoveries = 0;
-        for (long seed = 1; seed <= 6; seed++) {
+        for (long seed = firstSeed; seed <= lastSeed; seed++) {
             SimulatedDisk reference = new SimulatedDisk();
             new RecordedRun(seed, STEPS).run(reference);
             for (long n = 1; n <= reference.operations(); n++) {
@@ -53,7 +64,7 @@ class CrashAtEveryOperationTest {
                 }
             }
         }
-        assertThat(recoveries).isGreaterThan(5_000);
+        return recoveries;
     }
 
     /**

@@ -98,8 +98,14 @@ class CrashWithMessagesTest {
     }
 
     @Test
+    @Tag("gate")
+    void powerCutsInOneRun() {
+        injectAtEveryOperation(1, Fault.POWER_CUT);
+    }
+
+    @Test
     void powerCuts() {
-        for (long seed = 1; seed <= 6; seed++) {
+        for (long seed = 2; seed <= 6; seed++) {
             injectAtEveryOperation(seed, Fault.POWER_CUT);
         }
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Injects disk errors at every operation of a run, and at the most critical points. */
-@Tag("slow")
+@Tag("gate")
 class DiskErrorTest {
     private static final int STEPS = 60;
     private static final int SEQUENCES = 400;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * Corrupts a stopped node's files. Either acknowledged data is recovered unchanged, or startup fails with an
  * explanation.
  */
-@Tag("slow")
+@Tag("gate")
 class LogCorruptionTest {
     private static String anyFile(SimulatedDisk disk, Random random) {
         List<String> names = disk.list();

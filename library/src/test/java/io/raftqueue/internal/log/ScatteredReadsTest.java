@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts what is read from disk for messages of 1,000 bytes, in the entry format that nodes write. */
-@Tag("slow")
+@Tag("gate")
 class ScatteredReadsTest {
     private static final long LIMIT = 32_000;
     private static final int MESSAGES = 24_000;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A lagging member receives the newest snapshot with all bodies in chunks, and installs it atomically. */
-@Tag("slow")
+@Tag("gate")
 class SnapshotTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
