@@ -94,7 +94,8 @@ public interface Delivery<T> extends AutoCloseable {
      *
      * @param value of any type; it is encoded now, like a {@linkplain #setResult(Object) result}
      * @throws StaleDeliveryException if an earlier write or extension has found the message cancelled, with
-     *     {@link ErrorCode#CANCELLED}, or the lease lost. Let it end the handler: a worker does not count it as a failure
+     *     {@link ErrorCode#CANCELLED}, or the lease lost; or if the worker is {@linkplain Worker#close() closing} and its drain
+     *     time is over. The value is not stored. Let it end the handler: a worker does not count it as a failure
      * @throws CodecException if it cannot be encoded. The lease continues, and the earlier value stays
      * @throws MessageTooLargeException if it has more than 4,096 bytes; likewise
      * @throws NoLeaderException with {@link ErrorCode#UPGRADE_REQUIRED} until all members run 0.6.0 or later
@@ -192,8 +193,8 @@ public interface Delivery<T> extends AutoCloseable {
     }
 
     /**
-     * Releases a message whose processing has not started. It is ready again immediately, and this delivery is not
-     * counted.
+     * Returns the message without a failure, whether or not its processing has started. It is ready again immediately, it
+     * keeps its progress, and this delivery is not counted.
      */
     void release();
 

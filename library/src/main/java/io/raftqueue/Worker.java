@@ -58,8 +58,9 @@ public interface Worker extends AutoCloseable {
     /**
      * Shuts the worker down gracefully: stops leasing, releases prefetched messages, and waits up to
      * {@link WorkerOptions#drain()} for running handlers. The remaining handlers are then interrupted, and their
-     * messages are redelivered when the leases expire, unless a handler still acknowledges its message explicitly.
-     * Idempotent.
+     * {@link Delivery#progress(Object) progress} throws. If such a handler ends within two more seconds, the messages that it
+     * has not acknowledged explicitly are released, so that this delivery is not counted. Their leases expire instead if it
+     * runs on or had exceeded {@link WorkerOptions#maxRun()}, or if the queue's {@code maxDeliveries} is 1. Idempotent.
      */
     @Override
     void close();

@@ -71,6 +71,12 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** Whether {@link #progress} has told the handler to stop. */
     private volatile boolean stopped;
 
+    /** See {@link #onDrainTimeout}. */
+    private volatile boolean drainTimedOut;
+
+    /** Whether a nack becomes a release, because a shutdown has made the handler fail. */
+    private volatile boolean failureUncounted;
+
     @GuardedBy("this")
     private @Nullable ProgressWriter progressWriter;
 
@@ -257,7 +263,15 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         return Duration.ofNanos(Math.max(0, nanos));
     }
 
-    private void settle(Settlement settlement) {
+    /** Returns the settlement that takes effect when the consumer asks for this one. */
+    Settlement effective(Settlement requested) {
+        return failureUncounted && requested.kind() == Settlement.Kind.NACK
+                ? new Settlement(Settlement.Kind.RELEASE, requested.time(), null)
+                : requested;
+    }
+
+    private void settle(Settlement requested) {
+        Settlement settlement = effective(requested);
         Calls.await(settleAsync(settlement));
         leases.logIfDeadLettered(this, settlement);
     }
@@ -338,6 +352,12 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
                             ErrorCause.of(ErrorCode.CANCELLED, fetched.queue()),
                             "message " + id() + " of queue " + fetched.queue() + " was cancelled: stop processing it")
                     : leases.stale(id());
+        } else if (drainTimedOut) { // the interrupt may have cut short the step that this value reports
+            stopped = true;
+            throw new StaleDeliveryException(
+                    ErrorCause.of(ErrorCode.STALE_DELIVERY, fetched.queue()),
+                    "the progress of message " + id() + " of queue " + fetched.queue()
+                            + " was not stored, because its worker is shutting down: stop processing it");
         }
         leases.node.checkRunning();
         progressWriter().report(new LongJobs(leases.queue).encodeProgress(value, codec));
@@ -352,7 +372,9 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     @Override
-    public void flushProgress() {
+    public void onDrainTimeout(boolean uncounted) {
+        failureUncounted = uncounted;
+        drainTimedOut = true;
         leases.node.progressWriters.flush(fetched.queue(), List.of(deliveryId()));
     }
 

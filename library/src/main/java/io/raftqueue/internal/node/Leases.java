@@ -558,12 +558,13 @@ final class Leases<T> implements WorkSource<T> {
             boolean anyAccessed = leased.stream().anyMatch(item -> item.payloadAccessed);
             List<LeasedMessage<T>> unsettled =
                     leased.stream().filter(item -> !item.settled).toList();
+            Settlement nack = Settlement.nack(null);
             try {
                 settle(
                         unsettled.stream()
                                 .filter(item -> item.payloadAccessed || !anyAccessed)
                                 .toList(),
-                        Settlement.nack(null));
+                        unsettled.isEmpty() ? nack : unsettled.get(0).effective(nack));
                 settle(
                         unsettled.stream()
                                 .filter(item -> !item.payloadAccessed && anyAccessed)

@@ -22,7 +22,9 @@ final class ProgressWriters {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgressWriters.class);
 
-    private final Map<String, ProgressWriter> active = new ConcurrentHashMap<>();
+    private record Key(String queue, DeliveryCommand.Delivery delivery) {}
+
+    private final Map<Key, ProgressWriter> active = new ConcurrentHashMap<>();
     private final LimitedWarnings failures = new LimitedWarnings(1, LOG::warn);
 
     ProgressWriter create(ReplicatedQueue<?> queue, LeasedMessage<?> message) {
@@ -32,7 +34,7 @@ final class ProgressWriters {
     /** Submits the latest progress of these deliveries ahead of this thread's next command. */
     void flush(String queue, List<DeliveryCommand.Delivery> deliveries) {
         for (int i = 0; i < deliveries.size() && !active.isEmpty(); i++) {
-            ProgressWriter writer = active.get(key(queue, deliveries.get(i)));
+            ProgressWriter writer = active.get(new Key(queue, deliveries.get(i)));
             if (writer != null) {
                 writer.flush();
             }
@@ -41,10 +43,6 @@ final class ProgressWriters {
 
     void flushAll() {
         active.values().forEach(ProgressWriter::flush);
-    }
-
-    private static String key(String queue, DeliveryCommand.Delivery delivery) {
-        return queue + '/' + delivery.id() + '/' + delivery.entry();
     }
 
     private final class Job implements ProgressWriter.Target {
@@ -96,7 +94,7 @@ final class ProgressWriters {
 
         @Override
         public void setActive(boolean isActive) {
-            String key = key(queue.name(), message.deliveryId());
+            var key = new Key(queue.name(), message.deliveryId());
             if (isActive) {
                 active.put(key, writer);
             } else {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
-import io.raftqueue.MessageState;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
@@ -203,9 +202,8 @@ class WorkerTest {
         running.await();
         worker.close();
         interrupted.await();
-        assertThat(queue.inspect(Set.of(MessageState.LEASED), 0, 1)).hasSize(1);
-        fixture.replica.advanceTime(Duration.ofMinutes(1));
-        assertThat(queue.poll()).isEqualTo("slow");
+        fixture.replica.advanceTime(Duration.ofMinutes(1)); // in case the handler was too slow to be released
+        assertThat(queue.poll(Duration.ofMinutes(1))).isEqualTo("slow");
     }
 
     @Test

@@ -30,8 +30,19 @@ sealed interface Effect<M extends HeldMessage> {
     /** A handler has reached {@code maxRun}: log it, and interrupt it if the options say so. */
     record Overdue<M extends HeldMessage>(Task<M> task, Invocation<M> invocation) implements Effect<M> {}
 
-    /** A handler has exceeded the drain timeout: interrupt it. */
-    record Abandon<M extends HeldMessage>(Task<M> task, Invocation<M> invocation) implements Effect<M> {}
+    /**
+     * A handler has exceeded the drain timeout: interrupt it.
+     *
+     * @param uncounted whether its failure costs its messages no delivery
+     */
+    record Interrupt<M extends HeldMessage>(Task<M> task, Invocation<M> invocation, boolean uncounted)
+            implements Effect<M> {}
+
+    /** The leases of an interrupted handler are left to expire: log it. */
+    record Abandon<M extends HeldMessage>(Invocation<M> invocation) implements Effect<M> {}
+
+    /** The worker has returned this suspect although it asked for a message, because suspects run in rounds: log it. */
+    record HeldBack<M extends HeldMessage>(M suspect) implements Effect<M> {}
 
     /** Messages were released because they got no thread within {@code maxRun}: log it. */
     record Starved<M extends HeldMessage>() implements Effect<M> {}

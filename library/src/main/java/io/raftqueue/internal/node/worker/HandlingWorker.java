@@ -51,6 +51,9 @@ final class HandlingWorker<T> implements Worker {
     /** How long closing waits for cancelled leases, from its start. During an outage they expire instead. */
     private static final long RETURN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** How long closing waits for the handlers that it has interrupted, and for the release of their messages. */
+    private static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(2);
+
     private static final int RESPONSES_BEFORE_ADVICE = 500;
 
     private final WorkSource<T> queue;
@@ -62,6 +65,7 @@ final class HandlingWorker<T> implements Worker {
     private final HandlerFailures failures;
     private final LimitedWarnings threadWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings refusalWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings suspectWarnings = new LimitedWarnings(1, LOG::warn);
 
     /** A purge or an outage makes thousands of prefetched deliveries stale at once. */
     private final LimitedWarnings staleWarnings = new LimitedWarnings(100, LOG::warn);
@@ -87,6 +91,10 @@ final class HandlingWorker<T> implements Worker {
     /** When closing began. */
     @GuardedBy("lock")
     private long stoppedAt;
+
+    /** When closing last interrupted handlers that it then waits for, or null. */
+    @GuardedBy("lock")
+    private @Nullable Long interruptedAt;
 
     HandlingWorker(WorkSource<T> queue, Workers workers, WorkerOptions options, Work<T> work) {
         this.queue = queue;
@@ -200,13 +208,21 @@ final class HandlingWorker<T> implements Worker {
             var unused = workers.timer.schedule(this::tick, wake.delayNanos(), TimeUnit.NANOSECONDS);
         } else if (effect instanceof Effect.Overdue<LeasedDelivery<T>> overdue) {
             onOverdue(overdue.task(), overdue.invocation());
-        } else if (effect instanceof Effect.Abandon<LeasedDelivery<T>> abandon) {
+        } else if (effect instanceof Effect.Interrupt<LeasedDelivery<T>> late) {
+            late.invocation().messages.forEach(message -> message.onDrainTimeout(late.uncounted()));
             LOG.warn(
                     "{} is still being handled after {}: its handler is interrupted",
-                    Invocation.describe(abandon.invocation().messages),
+                    Invocation.describe(late.invocation().messages),
                     TimeText.of(options.drain()));
-            interrupt(abandon.task(), abandon.invocation());
-            abandon.invocation().messages.forEach(LeasedDelivery::flushProgress);
+            interrupt(late.task(), late.invocation());
+        } else if (effect instanceof Effect.Abandon<LeasedDelivery<T>> abandon) {
+            LOG.warn(
+                    "the handler of {} did not end within {} of its interrupt, so its lease will expire, which counts as a"
+                            + " failed delivery: let the handler react to interrupts or report progress, or raise drain",
+                    Invocation.describe(abandon.invocation().messages),
+                    TimeText.of(INTERRUPT_TIMEOUT));
+        } else if (effect instanceof Effect.HeldBack<LeasedDelivery<T>> heldBack) {
+            warnHeldBack(heldBack.suspect());
         } else if (effect instanceof Effect.Starved) {
             warnNoThread("no thread became available within " + TimeText.of(options.maxRun()));
         } else if (effect instanceof Effect.Drained) {
@@ -355,6 +371,14 @@ final class HandlingWorker<T> implements Worker {
         return retryable ? Failure.TRANSIENT : Failure.PERMANENT;
     }
 
+    private void warnHeldBack(LeasedDelivery<T> suspect) {
+        suspectWarnings.add(
+                "the worker of queue " + queue.name() + " may leave handlers idle: message " + suspect.id()
+                        + " has to wait, because its earlier lease expired, as after a crash. Such messages run a few at a"
+                        + " time, so that one that crashes the process does not dead-letter the others",
+                clock.nanoTime());
+    }
+
     private void onOverdue(Task<LeasedDelivery<T>> task, Invocation<LeasedDelivery<T>> invocation) {
         HandlerContext context;
         synchronized (lock) {
@@ -490,21 +514,19 @@ final class HandlingWorker<T> implements Worker {
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
-            if (invocation.messages.stream().anyMatch(each -> each.isStoppedBy(e))) {
-                return Settlement.release(); // removes a cancelled message, and costs the rest of a batch no delivery
+            if (hasOutlastedDrain(invocation) || invocation.messages.stream().anyMatch(each -> each.isStoppedBy(e))) {
+                return Settlement.release(); // removes a cancelled message, and costs the others no delivery
             }
             Duration delay = failures.backoff(invocation.messages, e);
-            if (!isAbandoned(invocation)) { // otherwise close() has already logged it
-                failures.report(invocation.messages, e, delay);
-            }
+            failures.report(invocation.messages, e, delay);
             String prefix = context.timedOut ? "the handler exceeded maxRun: " : "";
             return new Settlement(Settlement.Kind.NACK, delay, prefix + ErrorText.of(e));
         }
     }
 
-    private boolean isAbandoned(Invocation<LeasedDelivery<T>> invocation) {
+    private boolean hasOutlastedDrain(Invocation<LeasedDelivery<T>> invocation) {
         synchronized (lock) {
-            return invocation.state == Invocation.State.ABANDONED;
+            return invocation.hasOutlastedDrain();
         }
     }
 
@@ -554,7 +576,7 @@ final class HandlingWorker<T> implements Worker {
             long now) {
         synchronized (lock) {
             // Only an interrupt that the application caused on its own thread is left to the application.
-            if (libraryThread || context.timedOut || task.invocation().state == Invocation.State.ABANDONED) {
+            if (libraryThread || context.timedOut || task.invocation().hasOutlastedDrain()) {
                 boolean unused = Thread.interrupted();
             }
             if (task.invocation().state == Invocation.State.OVERDUE
@@ -675,6 +697,12 @@ final class HandlingWorker<T> implements Worker {
     @Override
     public void close() {
         stop();
+        drain();
+        finishClosing();
+    }
+
+    /** Waits for the handlers until the drain timeout, and then interrupts them. Call {@link #stop} first. */
+    void drain() {
         HandlerContext caller = workers.currentHandler();
         if (caller != null) {
             caller.worker.markClosing(caller);
@@ -682,17 +710,34 @@ final class HandlingWorker<T> implements Worker {
         List<HandlerContext> exiting = handlers();
         exiting.removeIf(context -> !context.isExitingJvm());
         Predicate<Task<LeasedDelivery<T>>> exempt = task -> isExempt(task, exiting, caller != null);
-        boolean interrupted = awaitQuiescence(exempt);
-        queue.awaitReturns(Math.min(RETURN_TIMEOUT_NANOS, Calls.nanos(options.drain())) - nanosSinceStop());
-        report((machine, now) -> machine.stopWaiting(exempt, now));
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        await(machine -> machine.isQuiescent(exempt), stoppedAt(), Calls.nanos(options.drain()));
+        int maxDeliveries = queue.maxDeliveries();
+        report((machine, now) -> onDrainEnded(exempt, maxDeliveries, now));
+    }
+
+    private void onDrainEnded(Predicate<Task<LeasedDelivery<T>>> exempt, int maxDeliveries, long now) {
+        synchronized (lock) {
+            if (machine.endDrain(exempt, maxDeliveries, now)) {
+                interruptedAt = clock.nanoTime();
+            }
         }
     }
 
-    private long nanosSinceStop() {
+    /** Waits briefly for the handlers that {@link #drain} has interrupted, and abandons those that run on. */
+    void finishClosing() {
         synchronized (lock) {
-            return clock.nanoTime() - stoppedAt;
+            if (interruptedAt != null) {
+                await(machine -> !machine.awaitsInterrupted(), interruptedAt, INTERRUPT_TIMEOUT.toNanos());
+            }
+        }
+        long sinceStop = clock.nanoTime() - stoppedAt();
+        queue.awaitReturns(Math.min(RETURN_TIMEOUT_NANOS, Calls.nanos(options.drain())) - sinceStop);
+        report(WorkerMachine::stopWaiting);
+    }
+
+    private long stoppedAt() {
+        synchronized (lock) {
+            return stoppedAt;
         }
     }
 
@@ -719,20 +764,21 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
-    /** Waits until the drain timeout, even if this thread is interrupted. Returns whether it was. */
-    private boolean awaitQuiescence(Predicate<Task<LeasedDelivery<T>>> exempt) {
+    /** Waits for the condition or the timeout, even if this thread is interrupted. The interrupt is kept. */
+    private void await(Predicate<WorkerMachine<LeasedDelivery<T>>> condition, long start, long timeoutNanos) {
         boolean interrupted = false;
-        long timeout = Calls.nanos(options.drain());
         synchronized (lock) {
-            while (clock.nanoTime() - stoppedAt < timeout && !machine.isQuiescent(exempt)) {
+            while (clock.nanoTime() - start < timeoutNanos && !condition.test(machine)) {
                 try {
-                    clock.waitUntil(lock, stoppedAt + timeout);
+                    clock.waitUntil(lock, start + timeoutNanos);
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
             }
         }
-        return interrupted;
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     @Override

@@ -23,7 +23,9 @@ final class Invocation<M extends HeldMessage> {
         RUNNING,
         /** Its handler has exceeded {@code maxRun}, and its leases are left to expire. */
         OVERDUE,
-        /** Its handler has exceeded the drain timeout. The worker no longer extends or settles its messages. */
+        /** Its handler was interrupted at the drain timeout. Its leases are still extended, and released if it ends in time. */
+        INTERRUPTED,
+        /** Closing no longer waits for its handler. The worker neither extends nor settles its messages. */
         ABANDONED,
         /** Its handler has returned. */
         RETURNED
@@ -73,6 +75,16 @@ final class Invocation<M extends HeldMessage> {
         bytes += next.size();
         room--;
         return true;
+    }
+
+    /** Returns whether its handler is running, and the worker keeps its leases from expiring. */
+    boolean isExtended() {
+        return state == State.RUNNING || state == State.INTERRUPTED;
+    }
+
+    /** Returns whether its handler was still running at the drain timeout. */
+    boolean hasOutlastedDrain() {
+        return state == State.INTERRUPTED || state == State.ABANDONED;
     }
 
     /** Returns whether another consumer may have received one of its messages by now. */

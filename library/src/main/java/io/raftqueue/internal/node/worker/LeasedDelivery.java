@@ -46,6 +46,11 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
     /** Whether a handler has thrown only because {@link #progress} told it to stop, which is no failure. */
     boolean isStoppedBy(Throwable failure);
 
-    /** Submits its latest progress now, if that is not known to be stored. Never blocks. */
-    void flushProgress();
+    /**
+     * Records that its handler is about to be interrupted at the drain timeout, and submits its latest progress. From now on
+     * {@link #progress} throws. Never blocks.
+     *
+     * @param uncounted whether a nack by its handler becomes a release
+     */
+    void onDrainTimeout(boolean uncounted);
 }

@@ -138,7 +138,7 @@ final class Suspects<M extends HeldMessage> {
 
     private boolean isAnyHeld() {
         for (Task<M> task : tasks.running()) {
-            if (task.invocation().state == Invocation.State.RUNNING && hasSuspect(task.invocation())) {
+            if (task.invocation().isExtended() && hasSuspect(task.invocation())) {
                 return true;
             }
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *      │        resume          │                                    │
  *      └───────── stop ───────► ▼ ◄────────────── stop ──────────────┘
  *                            DRAINING
- *                               │ stopWaiting
+ *                               │ endDrain, and then stopWaiting
  *                               ▼
  *                            CLOSING
  *                               │ only abandoned handlers and settlements remain
@@ -143,6 +143,12 @@ final class WorkerMachine<M extends HeldMessage> {
                 && tasks.running().stream().allMatch(exempt);
     }
 
+    /** Returns whether closing waits for an interrupted handler, or for a settlement. */
+    boolean awaitsInterrupted() {
+        return settlements.messages() > 0
+                || tasks.running().stream().anyMatch(task -> task.invocation().state == Invocation.State.INTERRUPTED);
+    }
+
     boolean holdsNothing() {
         return !hasWork() && settlements.messages() == 0;
     }
@@ -219,8 +225,31 @@ final class WorkerMachine<M extends HeldMessage> {
         advance(now);
     }
 
-    /** Ends the wait that follows {@link #stop}, and abandons the handlers of all tasks that are not exempt. */
-    void stopWaiting(Predicate<Task<M>> exempt, long now) {
+    /**
+     * Interrupts the handlers of all tasks that are not exempt. If one ends before {@link #stopWaiting}, its messages are
+     * released, because a shutdown is no fault of theirs. That excludes an overdue handler, and a queue that allows only one
+     * delivery, whose messages must not run again.
+     *
+     * @param maxDeliveries the queue's delivery limit, or -1 if it is unknown
+     * @return whether there is a handler to wait for
+     */
+    boolean endDrain(Predicate<Task<M>> exempt, int maxDeliveries, long now) {
+        boolean awaited = false;
+        for (Task<M> task : tasks.running()) {
+            Invocation<M> invocation = task.invocation();
+            if (!invocation.hasOutlastedDrain() && !exempt.test(task)) {
+                boolean uncounted = invocation.state == Invocation.State.RUNNING && maxDeliveries != 1;
+                invocation.state = uncounted ? Invocation.State.INTERRUPTED : Invocation.State.ABANDONED;
+                awaited |= uncounted;
+                emit(new Effect.Interrupt<>(task, invocation, uncounted));
+            }
+        }
+        advance(now);
+        return awaited;
+    }
+
+    /** Ends the wait that follows {@link #endDrain}, and abandons the interrupted handlers that are still running. */
+    void stopWaiting(long now) {
         if (state == State.DRAINING) {
             state = State.CLOSING;
         }
@@ -228,9 +257,9 @@ final class WorkerMachine<M extends HeldMessage> {
         settlements.abandon(now);
         for (Task<M> task : tasks.running()) {
             Invocation<M> invocation = task.invocation();
-            if (invocation.state != Invocation.State.ABANDONED && !exempt.test(task)) {
+            if (invocation.state == Invocation.State.INTERRUPTED) {
                 invocation.state = Invocation.State.ABANDONED;
-                emit(new Effect.Abandon<>(task, invocation));
+                emit(new Effect.Abandon<>(invocation));
             }
         }
         advance(now);
@@ -291,6 +320,9 @@ final class WorkerMachine<M extends HeldMessage> {
             int kept = suspects.admit(messages, concurrency * batchSize, maxDeliveries, now);
             if (kept > 0) {
                 admit(messages.subList(0, kept), request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
+            }
+            if (kept < messages.size()) {
+                emit(new Effect.HeldBack<>(messages.get(kept)));
             }
             if (suspects.areLimited()) {
                 isolate(messages.subList(kept, messages.size()), now);
@@ -442,7 +474,10 @@ final class WorkerMachine<M extends HeldMessage> {
     Invocation<M> handlerReturned(Task<M> task, HandlerResult<M> outcome, long now) {
         Invocation<M> invocation = task.invocation();
         boolean abandoned = invocation.state == Invocation.State.ABANDONED;
-        boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;
+        // An interrupted handler that returns may have swallowed the interrupt, and left its work unfinished.
+        Settlement settlement =
+                invocation.state == Invocation.State.INTERRUPTED ? Settlement.release() : outcome.settlement();
+        boolean acked = settlement.kind() == Settlement.Kind.ACK;
         tenants.onHandled(invocation, now);
         prefetch.onHandled(invocation, now - invocation.startedAt);
         for (int i = 0; i < outcome.submitted().size(); i++) {
@@ -467,7 +502,7 @@ final class WorkerMachine<M extends HeldMessage> {
             if (acked && !outcome.ordered()) {
                 settlements.gatherAck(unsettled, now);
             } else {
-                settlements.submit(unsettled, outcome.settlement(), now);
+                settlements.submit(unsettled, settlement, now);
             }
         }
         settlements.release(givenUp, now);
@@ -555,7 +590,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private List<M> heldMessages(long now) {
         List<M> held = settlements.pendingAcks();
         for (Task<M> task : tasks.running()) {
-            if (task.invocation().state == Invocation.State.RUNNING) {
+            if (task.invocation().isExtended()) {
                 held.addAll(task.invocation().messages);
             }
         }

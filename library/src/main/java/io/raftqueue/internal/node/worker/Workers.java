@@ -188,6 +188,7 @@ public final class Workers {
 
     private static void closeTogether(List<HandlingWorker<?>> closing) {
         closing.forEach(HandlingWorker::stop);
-        closing.forEach(HandlingWorker::close);
+        closing.forEach(HandlingWorker::drain);
+        closing.forEach(HandlingWorker::finishClosing);
     }
 }

@@ -128,6 +128,9 @@ final class ScriptedWorker {
     /** The extensions that were requested. They succeed at once, unless {@link #extendsLeases} is false. */
     final List<Effect.Extend<Message>> extensions = new ArrayList<>();
 
+    /** The ids of the suspects that the worker has warned about. */
+    final List<Long> heldBack = new ArrayList<>();
+
     boolean extendsLeases = true;
     int maxDeliveries;
     long maxPrefetchBytes = 64 << 20;
@@ -313,6 +316,8 @@ final class ScriptedWorker {
                     .map(message -> " " + message.id)
                     .collect(Collectors.joining(
                             "", lowerCase(command.settlement.kind().name()), "")));
+        } else if (effect instanceof Effect.HeldBack<Message> held) {
+            heldBack.add(held.suspect().id);
         } else {
             actions.add(lowerCase(effect.getClass().getSimpleName()));
         }

@@ -35,6 +35,8 @@ final class SimulatedWorker {
     /** Whatever the round trip is, a run goes on after such a handler only when its ack is confirmed. */
     private static final long SLOW_HANDLER_NANOS = Duration.ofSeconds(4).toNanos();
 
+    private static final long INTERRUPT_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+
     /** What the workers of one node or client share. */
     static final class Host {
         final Quarantine quarantine = new Quarantine();
@@ -78,6 +80,9 @@ final class SimulatedWorker {
     ToLongFunction<Leased> handlingNanos = message -> 20_000;
     Function<Leased, Ending> ending = message -> Ending.RETURNS;
 
+    /** How long a handler takes to end after its interrupt at the drain timeout, unless it finishes sooner anyway. */
+    LongSupplier reactionNanos = () -> 20_000;
+
     /** How a handler that {@link Ending#SETTLES} settles a message, or null if it leaves that to the worker. */
     Function<Leased, @Nullable Settlement> ownSettlement = message -> null;
 
@@ -108,7 +113,13 @@ final class SimulatedWorker {
     private final Set<Task<Leased>> running = new HashSet<>();
     private final Set<Long> overdueIds = new HashSet<>();
     private final Set<Long> succeededIds = new HashSet<>();
+    private final Set<Invocation<Leased>> finished = new HashSet<>();
+    private final Set<Invocation<Leased>> interrupted = new HashSet<>();
     private final Set<Invocation<Leased>> abandoned = new HashSet<>();
+
+    /** The deliveries whose handler a shutdown has interrupted. The worker must neither ack nor nack them. */
+    private final Set<Leased> cutShort = new HashSet<>();
+
     private final Map<Leased, Command<Leased>> commands = new HashMap<>();
 
     /** The deliveries whose handler has returned, and that the worker has yet to settle, with their batch. */
@@ -116,6 +127,7 @@ final class SimulatedWorker {
 
     private final Set<LeaseRequest> open = new LinkedHashSet<>();
     private boolean closing;
+    private boolean awaitsInterrupted;
 
     /** The deliveries whose handler is overdue or abandoned, so that the worker need not extend them. */
     private final Set<Leased> forsaken = new HashSet<>();
@@ -177,6 +189,8 @@ final class SimulatedWorker {
             maxUnstarted = Math.max(maxUnstarted, unstarted.size());
             checkNotIdle();
             if (closing && machine.isQuiescent(task -> false)) {
+                endDrain();
+            } else if (awaitsInterrupted && !machine.awaitsInterrupted()) {
                 stopWaiting();
             }
         }
@@ -184,13 +198,23 @@ final class SimulatedWorker {
 
     void close() {
         closing = true;
-        queue.after(drain.toNanos(), this::stopWaiting);
+        queue.after(drain.toNanos(), this::endDrain);
         report(now -> machine.stop(queue.hasReady(), now));
     }
 
+    private void endDrain() {
+        if (closing) {
+            closing = false;
+            report(now -> {
+                awaitsInterrupted = machine.endDrain(task -> false, queue.maxDeliveries, now);
+                queue.after(awaitsInterrupted ? INTERRUPT_TIMEOUT_NANOS : 0, this::stopWaiting);
+            });
+        }
+    }
+
     private void stopWaiting() {
-        closing = false;
-        report(now -> machine.stopWaiting(task -> false, now));
+        awaitsInterrupted = false;
+        report(machine::stopWaiting);
     }
 
     /** Checks that the worker has left no delivery to expire, apart from those of abandoned handlers. */
@@ -248,7 +272,7 @@ final class SimulatedWorker {
 
     private Stream<Leased> runningSuspects() {
         return running.stream()
-                .filter(task -> task.invocation.state == Invocation.State.RUNNING)
+                .filter(task -> task.invocation.isExtended())
                 .flatMap(task -> task.invocation.messages.stream())
                 .filter(this::isSuspect);
     }
@@ -303,8 +327,11 @@ final class SimulatedWorker {
             overdue.invocation().messages.forEach(each -> overdueIds.add(each.id()));
             forsaken.addAll(overdue.invocation().messages);
             check(queue.now() - overdue.invocation().startedAt >= maxRunNanos, "overdue early", overdueIds);
+        } else if (effect instanceof Effect.Interrupt<Leased> interrupt) {
+            interrupt(interrupt.task(), interrupt.invocation());
         } else if (effect instanceof Effect.Abandon<Leased> abandon) {
-            check(abandoned.add(abandon.invocation()), "interrupted twice", abandon.invocation().messages);
+            check(interrupted.contains(abandon.invocation()), "never interrupted", abandon.invocation().messages);
+            check(abandoned.add(abandon.invocation()), "abandoned twice", abandon.invocation().messages);
             forsaken.addAll(abandon.invocation().messages);
         } else if (effect instanceof Effect.Drained) {
             check(running.stream().allMatch(task -> abandoned.contains(task.invocation)), "drained early", running);
@@ -313,6 +340,16 @@ final class SimulatedWorker {
             check(drained && !terminated && running.isEmpty(), "terminated early or twice", running);
             terminated = true;
         }
+    }
+
+    private void interrupt(Task<Leased> task, Invocation<Leased> invocation) {
+        check(interrupted.add(invocation), "interrupted twice", invocation.messages);
+        cutShort.addAll(invocation.messages);
+        if (queue.maxDeliveries == 1 || forsaken.contains(invocation.messages.get(0))) {
+            abandoned.add(invocation);
+            forsaken.addAll(invocation.messages);
+        }
+        queue.after(reactionNanos.getAsLong(), () -> finish(task, invocation, Ending.THROWS));
     }
 
     private void lease(LeaseRequest request) {
@@ -371,7 +408,12 @@ final class SimulatedWorker {
         for (Leased message : command.messages) {
             check(commands.computeIfAbsent(message, none -> command) == command, "settled twice", message);
             boolean returns = returning.contains(message);
-            check(kind != Settlement.Kind.RELEASE || !message.started || returns, "released after its start", message);
+            if (cutShort.contains(message) && owed.containsKey(message)) {
+                check(kind == Settlement.Kind.RELEASE, "a shutdown ended in " + kind, message);
+            } else if (kind == Settlement.Kind.RELEASE) {
+                check(!message.started || returns || cutShort.contains(message), "released after its start", message);
+            }
+            check(!isBeingHandled(message), "settled while its handler runs", message);
             check(kind != Settlement.Kind.ACK || !returns, "acked ahead of a returned message", message);
             check(kind != Settlement.Kind.NACK || message.started, "failed without a start", message);
             check(kind != Settlement.Kind.ACK || succeededIds.contains(message.id()), "acked in error", message);
@@ -382,6 +424,10 @@ final class SimulatedWorker {
                 owed.keySet().removeIf(each -> each.id() == message.id() && !each.isCurrent());
             }
         }
+    }
+
+    private boolean isBeingHandled(Leased message) {
+        return message.started && running.stream().anyMatch(task -> task.invocation.messages.contains(message));
     }
 
     private void settle(Command<Leased> command) {
@@ -490,6 +536,9 @@ final class SimulatedWorker {
     }
 
     private void finish(Task<Leased> task, Invocation<Leased> invocation, Ending end) {
+        if (!finished.add(invocation)) {
+            return; // its interrupt has ended it
+        }
         running.remove(task);
         if (queue.now() - invocation.startedAt >= SLOW_HANDLER_NANOS) {
             invocation.messages.forEach(SimulatedWorker::expectEndOfRun);

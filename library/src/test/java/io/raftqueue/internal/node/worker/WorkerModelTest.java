@@ -57,7 +57,7 @@ class WorkerModelTest {
             boolean suspects = random.nextInt(6) == 0;
             for (SimulatedQueue queue : queues) {
                 queue.lease = Duration.ofSeconds(suspects ? 1 : oneOf(1, 1, 4, 30));
-                queue.maxDeliveries = suspects ? oneOf(2, 2, 4, 20) : oneOf(0, 0, 2, 3, 20);
+                queue.maxDeliveries = suspects ? oneOf(2, 2, 4, 20) : oneOf(0, 0, 1, 2, 3, 20);
                 queue.pipelined = random.nextBoolean();
                 queue.groups = oneOf(0, 0, 1, 5);
             }
@@ -153,6 +153,7 @@ class WorkerModelTest {
             worker.failure = () -> isFault(networkRarity) ? oneOf(Failure.TRANSIENT, Failure.NOT_ALLOWED) : null;
             worker.threadDelay = () -> delay(isFault(rarity) ? 3_000 * MILLISECOND : MILLISECOND);
             worker.handlingNanos = message -> delay(isFault(rarity) ? 12_000 * MILLISECOND : handling);
+            worker.reactionNanos = () -> delay(oneOf(1, 1_000, 6_000) * MILLISECOND);
             worker.executing = () -> isFault(rarity) ? oneOf(Executing.REJECTS, Executing.DISCARDS) : Executing.RUNS;
             worker.ending = message -> isFault(rarity)
                     ? Ending.THROWS

@@ -109,8 +109,13 @@ class WorkerSettlementsTest {
         }
     }
 
+    private void endDrain() {
+        worker.report(now -> worker.machine.endDrain(task -> false, worker.maxDeliveries, now));
+    }
+
     private void stopWaiting() {
-        worker.report(now -> worker.machine.stopWaiting(task -> false, now));
+        endDrain();
+        worker.report(worker.machine::stopWaiting);
     }
 
     @Test
@@ -139,7 +144,7 @@ class WorkerSettlementsTest {
         Task<Message> task = worker.startTask();
         stop();
         stopWaiting();
-        assertThat(worker.actions()).containsExactly("cancel", "abandon", "drained");
+        assertThat(worker.actions()).containsExactly("cancel", "interrupt", "abandon", "drained");
 
         worker.pass(LEASE);
         worker.succeed(task);
@@ -149,11 +154,44 @@ class WorkerSettlementsTest {
     }
 
     @Test
+    void anInterruptedHandlerKeepsItsLeaseUntilItEndsAndThenReleasesIt() {
+        List<Message> messages = worker.messages(1, 1);
+        worker.receive(messages);
+        Task<Message> task = worker.startTask();
+        stop();
+        endDrain();
+
+        worker.pass(LEASE);
+        assertThat(worker.actions()).containsExactly("cancel", "interrupt");
+        assertThat(messages.get(0).leaseDeadline).isGreaterThan(worker.now);
+
+        worker.fail(task);
+        assertThat(worker.actions()).containsExactly("release 1");
+        assertThat(worker.machine.awaitsInterrupted()).isTrue();
+        worker.confirm();
+        assertThat(worker.machine.awaitsInterrupted()).isFalse();
+    }
+
+    @Test
+    void anInterruptedHandlerReleasesNothingIfItsQueueAllowsOneDelivery() {
+        worker.receive(worker.messages(1, 1));
+        Task<Message> task = worker.startTask();
+        worker.maxDeliveries = 1;
+        stop();
+        endDrain();
+
+        worker.fail(task);
+
+        assertThat(worker.actions()).containsExactly("cancel", "interrupt");
+    }
+
+    @Test
     void aHandlerThatClosesItsOwnWorkerIsStillSettled() {
         worker.receive(worker.messages(1, 1));
         Task<Message> closing = worker.startTask();
         stop();
-        worker.report(now -> worker.machine.stopWaiting(task -> task == closing, now));
+        worker.report(now -> worker.machine.endDrain(task -> task == closing, 0, now));
+        worker.report(worker.machine::stopWaiting);
         assertThat(worker.actions()).containsExactly("cancel");
 
         worker.succeed(closing);

@@ -44,6 +44,7 @@ class WorkerSuspectsTest {
         worker.receive(worker.suspects(1, 64, expirations));
 
         assertThat(released(worker)).isEqualTo(64 - kept);
+        assertThat(worker.heldBack).as("warnings").isEqualTo(kept == 64 ? List.of() : List.of(kept + 1L));
     }
 
     @Test
