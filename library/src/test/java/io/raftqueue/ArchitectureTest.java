@@ -620,7 +620,9 @@ class ArchitectureTest {
                 .flatMap(type -> type.getInstanceofChecks().stream())
                 .map(check -> check.getRawType().getName());
         assertThat(handled)
-                .contains(Stream.of(PeerMessage.class.getPermittedSubclasses())
+                .contains(Stream.of(PeerMessage.class, PeerMessage.Untagged.class)
+                        .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                        .filter(Class::isRecord)
                         .map(Class::getName)
                         .toArray(String[]::new));
     }

@@ -149,6 +149,7 @@ record RunningNode(
     /** Stops accepting requests, finishes those in flight, and closes the node. */
     @Override
     public void close() {
+        InternalNode.of(node).limitStay(Shutdown.MAX_STAY);
         if (jmx != null) {
             jmx.close();
         }

@@ -23,6 +23,9 @@ final class Shutdown {
     /** The same, including the time for the last log lines. */
     private static final Duration TIMEOUT_WITH_LOG = TIMEOUT.plusMillis(500);
 
+    /** How long the node may keep running for members that are draining. The rest is for the transfer of its leadership. */
+    static final Duration MAX_STAY = Duration.ofSeconds(5);
+
     private static final AtomicReference<Shutdown> LATEST = new AtomicReference<>();
 
     private final Runnable close;

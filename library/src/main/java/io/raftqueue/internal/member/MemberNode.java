@@ -65,6 +65,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
         this.replica = (Replica) backend; // which the opener returned
         this.options = options;
         this.load = new MemberLoad(replica, this::waitingConsumers, clock);
+        replica.reportWorkers(this::workerActivity);
     }
 
     /** Starts a member of a cluster. */
@@ -94,6 +95,11 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     public NodeStatus status() {
         return load.withConnections(replica.status());
+    }
+
+    @Override
+    public void limitStay(Duration time) {
+        replica.limitStay(deadline(time));
     }
 
     @Override

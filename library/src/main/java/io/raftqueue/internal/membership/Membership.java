@@ -5,6 +5,8 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.internal.backend.WorkerActivity;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -19,6 +21,7 @@ import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.MemberReport;
+import io.raftqueue.internal.net.PeerMessage.MemberState;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.HashMap;
@@ -67,6 +70,8 @@ public final class Membership {
         long diskSpace();
 
         boolean storesNothing();
+
+        WorkerActivity workerActivity();
     }
 
     private final LocalNode self;
@@ -87,6 +92,8 @@ public final class Membership {
     private final MemberReports reports;
     private final MemberHeaps heaps;
     private final Rejections rejections;
+    private final Departure departure;
+
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
 
@@ -142,6 +149,30 @@ public final class Membership {
         this.changes = new MembershipChanges(
                 self, consensus, this::sendHello, this::respond, reachability, peers, formats, heaps);
         this.rejections = new Rejections(consensus, peers);
+        this.departure = new Departure(self.incarnation(), new DepartureSurroundings());
+    }
+
+    private final class DepartureSurroundings implements Departure.Surroundings {
+        @Override
+        public boolean isUp(Member member, long now) {
+            return health.isUp(member.incarnation(), now);
+        }
+
+        @Override
+        public boolean isOlder(Member member) {
+            int level = formats.lastKnown(member);
+            return level > 0 && level < CommandCodec.LEVEL_11;
+        }
+
+        @Override
+        public void send(UUID member, MemberState state) {
+            peers.send(member, state);
+        }
+
+        @Override
+        public WorkerActivity workers() {
+            return replica.workerActivity();
+        }
     }
 
     /**
@@ -168,6 +199,10 @@ public final class Membership {
 
     public Rejections rejections() {
         return rejections;
+    }
+
+    public Departure departure() {
+        return departure;
     }
 
     public MemberHeaps heaps() {
@@ -235,6 +270,10 @@ public final class Membership {
             peers.send(e.senderAddress(), e.sender(), helloResponse(knows(e), hello.probedAddress()));
         } else if (message instanceof MemberReport report) {
             onReport(e, report, now);
+        } else if (message instanceof MemberState state) {
+            if (isFromMember(e)) {
+                departure.onState(e.sender(), state);
+            }
         } else if (message instanceof HelloResponse response) {
             onHelloResponse(e, response, now);
         } else if (message instanceof Admin request && filter.isForSelf(e)) {
@@ -257,9 +296,13 @@ public final class Membership {
         }
     }
 
+    private boolean isFromMember(Envelope e) {
+        return Objects.equals(e.clusterId(), cluster.id()) && consensus.member(e.sender()) != null;
+    }
+
     private void onReport(Envelope e, MemberReport report, long now) {
         heaps.onReport(e.sender(), report.heapBytes());
-        if (Objects.equals(e.clusterId(), cluster.id()) && consensus.member(e.sender()) != null) {
+        if (isFromMember(e)) {
             levels.onStated(e.sender(), report.formatLevel());
             updateFormatLevels(consensus.configuration());
             changes.onReport(e.sender(), report.appliedIndex(), now);

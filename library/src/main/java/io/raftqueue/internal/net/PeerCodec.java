@@ -64,7 +64,7 @@ public final class PeerCodec {
     /** Encodes the envelope without copying its data. */
     public static ByteParts encodeParts(Envelope e) {
         WireWriter head = new WireWriter(192);
-        PeerMessage message = e.message() instanceof PeerMessage.MemberReport report ? report.wrap() : e.message();
+        PeerMessage message = e.message() instanceof PeerMessage.Untagged untagged ? untagged.wrap() : e.message();
         int tag = MESSAGES.tag(message);
         head.putByte(VERSION).putByte(tag);
         putUuid(head, e.clusterId());

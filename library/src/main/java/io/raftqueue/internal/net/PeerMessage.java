@@ -6,6 +6,7 @@ import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -335,46 +336,83 @@ public sealed interface PeerMessage {
             long requestId = in.getLong();
             Status status = Status.read(in);
             String text = in.getShortString("text");
-            return MemberReport.unwrap(new AdminResponse(requestId, status.refinedBy(text), text));
+            var response = new AdminResponse(requestId, status.refinedBy(text), text);
+            if (requestId != Untagged.REQUEST_ID || status != Status.TRY_AGAIN) {
+                return response;
+            }
+            PeerMessage carried = MemberReport.parse(text);
+            return carried != null ? carried : Objects.requireNonNullElse(MemberState.parse(text), response);
+        }
+    }
+
+    /**
+     * A message without a tag of its own. Releases up to 0.5.0 close the connection at an unknown tag, and a receiver may be
+     * rolled back to one of them while a message is queued. So this one travels as the text of an {@link AdminResponse} to a
+     * request that nobody makes, which every release reads and ignores.
+     */
+    sealed interface Untagged extends PeerMessage {
+        long REQUEST_ID = -1;
+
+        String text();
+
+        default AdminResponse wrap() {
+            return new AdminResponse(REQUEST_ID, AdminResponse.Status.TRY_AGAIN, text());
         }
     }
 
     /**
      * States the highest format level that the sender reads, the last entry that it has applied, the size of its heap, and
-     * its free disk space above the watermark.
-     *
-     * <p>Releases up to 0.5.0 close the connection at an unknown tag, and a receiver may be rolled back to one of them while
-     * a message is queued. So this message has no tag of its own. It travels as an {@link AdminResponse} to a request that
-     * nobody makes, which every release reads and ignores.
+     * its free disk space above the watermark. It can gain no field, because 0.6.0 would then ignore it.
      */
-    record MemberReport(int formatLevel, long appliedIndex, long heapBytes, long diskSpace) implements PeerMessage {
+    record MemberReport(int formatLevel, long appliedIndex, long heapBytes, long diskSpace) implements Untagged {
         /** The largest size that a report can state. A JVM without a limit on its heap has a larger one. */
         public static final long MAX_BYTES = 1L << 59;
 
-        private static final long REQUEST_ID = -1;
         private static final String NUMBER = "(0|[1-9]\\d{0,17})";
         private static final Pattern TEXT =
                 Pattern.compile("level=([1-9]\\d{0,2}) applied=" + NUMBER + " heap=" + NUMBER + " disk=" + NUMBER);
 
-        AdminResponse wrap() {
-            return new AdminResponse(
-                    REQUEST_ID,
-                    AdminResponse.Status.TRY_AGAIN,
-                    "level=" + formatLevel + " applied=" + appliedIndex + " heap=" + heapBytes + " disk=" + diskSpace);
+        @Override
+        public String text() {
+            return "level=" + formatLevel + " applied=" + appliedIndex + " heap=" + heapBytes + " disk=" + diskSpace;
         }
 
-        /** Returns the report in this response, or the response itself if it carries none. */
-        private static PeerMessage unwrap(AdminResponse response) {
-            Matcher fields = TEXT.matcher(response.text);
-            return response.requestId == REQUEST_ID
-                            && response.outcome == AdminResponse.Status.TRY_AGAIN
-                            && fields.matches()
+        private static @Nullable MemberReport parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
                     ? new MemberReport(
                             Integer.parseInt(fields.group(1)),
                             Long.parseLong(fields.group(2)),
                             Long.parseLong(fields.group(3)),
                             Long.parseLong(fields.group(4)))
-                    : response;
+                    : null;
+        }
+    }
+
+    /**
+     * Says that the sender is about to leave, or answers a member that is. Later releases may append fields, which this one
+     * skips.
+     *
+     * @param holdsLeases whether a worker of the sender that is not closing holds messages
+     * @param drainMillis how much longer, at most, the sender's closing workers need the cluster
+     */
+    record MemberState(boolean leaving, boolean holdsLeases, long drainMillis) implements Untagged {
+        private static final Pattern TEXT =
+                Pattern.compile("leaving=(true|false) leases=(true|false) drain=(0|[1-9]\\d{0,17})( .*)?");
+
+        @Override
+        public String text() {
+            return "leaving=" + leaving + " leases=" + holdsLeases + " drain=" + drainMillis;
+        }
+
+        private static @Nullable MemberState parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
+                    ? new MemberState(
+                            Boolean.parseBoolean(fields.group(1)),
+                            Boolean.parseBoolean(fields.group(2)),
+                            Long.parseLong(fields.group(3)))
+                    : null;
         }
     }
 

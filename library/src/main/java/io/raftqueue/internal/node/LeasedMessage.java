@@ -399,7 +399,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public boolean isStoppedBy(Throwable failure) {
-        return stopped && Causes.includes(failure, StaleDeliveryException.class);
+        return failureUncounted || (stopped && Causes.includes(failure, StaleDeliveryException.class));
     }
 
     @Override

@@ -27,6 +27,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -204,6 +205,10 @@ public abstract class ReplicatedNode implements InternalNode {
     /** See {@link Workers#areIdle}. */
     public boolean areWorkersIdle() {
         return workers.areIdle();
+    }
+
+    protected final WorkerActivity workerActivity() {
+        return workers.activity();
     }
 
     /** See {@link Workers#addIdleCheck}. */

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.consensus.Configuration;
@@ -420,6 +421,11 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     @Override
     public boolean storesNothing() {
         return stateWatcher.table().size() == 0;
+    }
+
+    @Override
+    public WorkerActivity workerActivity() {
+        return env.events().workerActivity();
     }
 
     /** Whether committed entries remain to be applied: if so, call {@link #endOfBatch} again. */

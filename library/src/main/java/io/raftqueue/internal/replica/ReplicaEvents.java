@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.WorkerActivity;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the events of a {@link ReplicaCore} on the Raft thread, and must not block. */
@@ -20,6 +21,11 @@ public interface ReplicaEvents {
 
     /** Called at the end of {@link ReplicaCore#endOfBatch}. */
     default void batchEnded(long now) {}
+
+    /** Returns what the workers of this node are doing. */
+    default WorkerActivity workerActivity() {
+        return WorkerActivity.IDLE;
+    }
 
     /** Describes the state of this node, for error messages. */
     String describeNode();

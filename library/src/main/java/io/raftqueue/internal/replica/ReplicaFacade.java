@@ -239,6 +239,16 @@ public final class ReplicaFacade {
         core.membership.reachability().transferLeadershipTo(id, core.now());
     }
 
+    /** Begins a graceful shutdown, after this node's workers have drained. */
+    public void beginDeparture() {
+        core.membership.departure().begin(core.now());
+    }
+
+    /** Returns whether no other member needs this one's vote to finish its drain. Call it repeatedly. */
+    public boolean mayLeave() {
+        return core.membership.departure().mayLeave(core.consensus.configuration(), core.now());
+    }
+
     /**
      * Performs one step of a graceful shutdown. Returns whether nothing is in flight and no leadership remains to
      * transfer.

@@ -83,6 +83,12 @@ public interface InternalNode extends RaftNode {
     /** Propagates traces with these hooks from now on, unless the builder was given others. */
     void defaultTracing(Tracing tracing);
 
+    /**
+     * Limits how long {@link #close()} keeps this member running for others that are draining, to this time from now. Without
+     * a limit, their drain times apply.
+     */
+    default void limitStay(Duration time) {}
+
     // Local state. These methods never block.
 
     /** Whether all members are known to support the feature. */

@@ -88,6 +88,13 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public void limitStay(Duration time) {
+        if (inner != null) {
+            inner.limitStay(time);
+        }
+    }
+
+    @Override
     public void defaultTracing(Tracing tracing) {
         if (inner != null) {
             inner.defaultTracing(tracing);

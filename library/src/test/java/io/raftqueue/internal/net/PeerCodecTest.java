@@ -48,6 +48,8 @@ public class PeerCodecTest {
     private static final UUID TARGET = new UUID(0x5555, 0x6666);
     private static final Envelope REPORT = from(new PeerMessage.MemberReport(9, 1234, 56, 78));
 
+    private static final Envelope STATE = from(new PeerMessage.MemberState(false, true, 22_000));
+
     static Envelope from(PeerMessage message) {
         return new Envelope(CLUSTER, SENDER, "node01", "app1:3001", TARGET, message);
     }
@@ -118,10 +120,25 @@ public class PeerCodecTest {
     }
 
     @Test
+    void stateIsEncodedLikeAReportAndMayGainFields() {
+        String text = "leaving=false leases=true drain=22000";
+        assertThat(PeerCodec.encode(STATE))
+                .isEqualTo(PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, text))));
+
+        for (String sent : List.of(text, text + " voters=3")) {
+            byte[] bytes = PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, sent)));
+            assertThat(PeerCodec.decode(bytes)).isEqualTo(STATE);
+        }
+    }
+
+    @Test
     void everyMessageIsPinned() {
-        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT))
+        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE))
                         .<Class<?>>map(envelope -> envelope.message().getClass()))
-                .contains(PeerMessage.class.getPermittedSubclasses());
+                .containsAll(Stream.of(PeerMessage.class, PeerMessage.Untagged.class)
+                        .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                        .filter(Class::isRecord)
+                        .toList());
     }
 
     @Test

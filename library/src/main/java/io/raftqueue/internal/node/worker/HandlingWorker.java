@@ -11,6 +11,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
@@ -639,6 +640,19 @@ final class HandlingWorker<T> implements Worker {
         boolean backlog = queue.hasReadyMessages();
         synchronized (lock) {
             return machine.holdsNothing() && !(backlog && machine.state() == WorkerMachine.State.ACTIVE);
+        }
+    }
+
+    WorkerActivity activity() {
+        synchronized (lock) {
+            if (!machine.isClosed()) {
+                return new WorkerActivity(!machine.holdsNothing(), 0);
+            } else if (machine.isQuiescent(task -> false)) {
+                return WorkerActivity.IDLE;
+            }
+            long left = Calls.nanos(options.drain()) - (clock.nanoTime() - stoppedAt);
+            long more = INTERRUPT_TIMEOUT.toNanos();
+            return new WorkerActivity(false, Math.max(0, Math.min(left, Long.MAX_VALUE - more) + more));
         }
     }
 

@@ -43,7 +43,7 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
     /** Records that its handler has succeeded after {@code maxRun}, so that the worker's ack also ends a later delivery. */
     void onLateSuccess();
 
-    /** Whether a handler has thrown only because {@link #progress} told it to stop, which is no failure. */
+    /** Whether a handler has thrown only because {@link #progress} or a shutdown told it to stop, which is no failure. */
     boolean isStoppedBy(Throwable failure);
 
     /**

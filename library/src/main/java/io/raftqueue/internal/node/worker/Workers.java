@@ -3,6 +3,7 @@ package io.raftqueue.internal.node.worker;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
@@ -108,6 +109,11 @@ public final class Workers {
     public boolean areIdle() {
         return idleChecks.stream().allMatch(BooleanSupplier::getAsBoolean) // first, because they send to workers
                 && owners.keySet().stream().allMatch(HandlingWorker::isIdle);
+    }
+
+    /** Returns what the workers still need the cluster for. Never blocks. */
+    public WorkerActivity activity() {
+        return owners.keySet().stream().map(HandlingWorker::activity).reduce(WorkerActivity.IDLE, WorkerActivity::and);
     }
 
     /** Makes {@link #areIdle} include a consumer that is not a worker, and returns what removes it. */

@@ -2,10 +2,12 @@ package io.raftqueue.internal.replica.runtime;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.ClusterMember;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** A member of the cluster that serves queue calls from its own copy of the state. */
 public interface Replica extends QueueBackend, ClusterMember {
@@ -22,6 +24,12 @@ public interface Replica extends QueueBackend, ClusterMember {
     default CompletableFuture<Boolean> skipTimeTo(long millis) {
         throw new UnsupportedOperationException("skipTimeTo");
     }
+
+    /** Sets the source of what this replica tells closing members about the node's workers. It must not block. */
+    default void reportWorkers(Supplier<WorkerActivity> activity) {}
+
+    /** See {@link io.raftqueue.internal.spi.InternalNode#limitStay}. */
+    default void limitStay(long deadlineNanos) {}
 
     @Override
     default List<String> notReady() {

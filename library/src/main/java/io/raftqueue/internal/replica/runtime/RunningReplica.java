@@ -14,6 +14,7 @@ import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.JoinedAcks;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
@@ -110,6 +111,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
+    private final Stay stay;
+    private volatile Supplier<WorkerActivity> workers = () -> WorkerActivity.IDLE;
 
     RunningReplica(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
         this.heap = heap;
@@ -126,6 +129,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = clock.newScheduler(supervisor.threads("raftqueue-deadlines-" + id()));
         this.deadlineTicks = scheduleDeadlineTicks();
+        this.stay = new Stay(id(), core, stack.raft, clock, deadlines);
         awaitFirstStatus();
         this.eventLog =
                 new ClusterEventLog(id(), published::status, stack::connectionProblem, this::runMonitors, clock);
@@ -634,6 +638,21 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         }
     }
 
+    @Override
+    public void reportWorkers(Supplier<WorkerActivity> activity) {
+        workers = activity;
+    }
+
+    @Override
+    public WorkerActivity workerActivity() {
+        return workers.get();
+    }
+
+    @Override
+    public void limitStay(long deadlineNanos) {
+        stay.limit(deadlineNanos);
+    }
+
     /** Terminates the Raft thread by throwing the exception. */
     @Override
     public void fatal(RuntimeException cause) {
@@ -716,6 +735,9 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         } else if (stack.isTeardownThread()) {
             shutDown(graceful);
         } else {
+            if (graceful && lifecycle.failure() == null) {
+                stay.untilNotNeeded();
+            }
             var inTime = new CompletableFuture<Boolean>();
             var unused = deadlines.schedule(
                     () -> {

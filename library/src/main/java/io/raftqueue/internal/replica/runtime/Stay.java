@@ -1,0 +1,75 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.internal.replica.ReplicaFacade;
+import io.raftqueue.internal.time.Clock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a closing replica running for as long as {@link io.raftqueue.internal.membership.Departure} says. Thread-safe. */
+final class Stay {
+    private static final Logger LOG = LoggerFactory.getLogger(Stay.class);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** A Raft thread that is blocked for this long is of no use to the other members. */
+    private static final long BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** A stay that lasts longer than the answers of the others usually take is logged. */
+    private static final long NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final String id;
+    private final ReplicaFacade core;
+    private final RaftThread raft;
+    private final Clock clock;
+    private final ScheduledExecutorService timer;
+    private volatile @Nullable Long deadline;
+
+    Stay(String id, ReplicaFacade core, RaftThread raft, Clock clock, ScheduledExecutorService timer) {
+        this.id = id;
+        this.core = core;
+        this.raft = raft;
+        this.clock = clock;
+        this.timer = timer;
+    }
+
+    void limit(long deadlineNanos) {
+        deadline = deadlineNanos;
+    }
+
+    /** Blocks until no other member needs this one. An interrupt does not end the wait, and is kept. */
+    void untilNotNeeded() {
+        raft.execute(core::beginDeparture, () -> {});
+        if (core.allQueueStats().stream().allMatch(queue -> queue.deliveries().leased() == 0)) {
+            return;
+        }
+        long start = clock.nanoTime();
+        boolean logged = false;
+        while (!isOver() && !mayLeave()) {
+            if (!logged && clock.nanoTime() - start >= NOTICE_NANOS) {
+                logged = true;
+                LOG.info("node {} keeps running while other members finish their jobs: they need its vote", id);
+            }
+            var paused = new CompletableFuture<Boolean>();
+            var unused = timer.schedule(() -> paused.complete(true), POLL_NANOS, TimeUnit.NANOSECONDS);
+            paused.join();
+        }
+    }
+
+    private boolean isOver() {
+        Long limit = deadline;
+        return limit != null && clock.nanoTime() - limit >= 0;
+    }
+
+    private boolean mayLeave() {
+        var answer = new CompletableFuture<Boolean>();
+        raft.execute(() -> answer.complete(core.mayLeave()), () -> answer.complete(true));
+        Future<?> timeout = timer.schedule(() -> answer.complete(true), BLOCKED_NANOS, TimeUnit.NANOSECONDS);
+        boolean may = answer.join();
+        timeout.cancel(false);
+        return may;
+    }
+}
