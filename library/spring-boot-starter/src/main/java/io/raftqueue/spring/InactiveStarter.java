@@ -1,5 +1,7 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.spring.internal.listener.AnnotatedMethods;
+import io.raftqueue.spring.internal.support.SetupException;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -8,6 +8,8 @@ import io.micrometer.tracing.propagation.Propagator;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.Tracing;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.spring.internal.support.Observations;
+import io.raftqueue.spring.internal.support.WorkerSpan;
 import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;

@@ -2,6 +2,12 @@ package io.raftqueue.spring;
 
 import io.raftqueue.QueueProvider;
 import io.raftqueue.spring.RaftQueueProperties.OutboxProperties;
+import io.raftqueue.spring.internal.declaration.QueueConfigurer;
+import io.raftqueue.spring.internal.outbox.JdbcOutbox;
+import io.raftqueue.spring.internal.outbox.OutboxMonitor;
+import io.raftqueue.spring.internal.outbox.OutboxRelay;
+import io.raftqueue.spring.internal.outbox.OutboxTable;
+import io.raftqueue.spring.internal.support.SetupException;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;

@@ -6,6 +6,7 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
+import io.raftqueue.spring.internal.support.SetupException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.raftqueue.Metric;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
+import io.raftqueue.spring.internal.outbox.JdbcOutbox;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.beans.factory.DisposableBean;

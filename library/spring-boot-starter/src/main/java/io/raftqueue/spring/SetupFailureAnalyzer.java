@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.spring.internal.support.SetupException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 

@@ -24,8 +24,8 @@ import org.springframework.context.support.GenericApplicationContext;
  * Starts applications as their main method would, and closes them after each test. The tests are compiled once and run
  * on Spring Boot 3 and 4, so they use only what both have.
  */
-final class Applications implements AfterEachCallback {
-    static final String TEMPORARY = "raftqueue.temporary=true";
+public final class Applications implements AfterEachCallback {
+    public static final String TEMPORARY = "raftqueue.temporary=true";
 
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
 
@@ -36,7 +36,7 @@ final class Applications implements AfterEachCallback {
         PropertyPlaceholderAutoConfiguration.class,
         SslAutoConfiguration.class
     })
-    static class StarterOnly {}
+    public static class StarterOnly {}
 
     @EnableAutoConfiguration
     static class Everything {}
@@ -45,11 +45,11 @@ final class Applications implements AfterEachCallback {
         return start(List.of(StarterOnly.class), context -> {}, properties);
     }
 
-    ConfigurableApplicationContext start(Class<?> bean, String... properties) {
+    public ConfigurableApplicationContext start(Class<?> bean, String... properties) {
         return start(List.of(bean, StarterOnly.class), context -> {}, properties);
     }
 
-    ConfigurableApplicationContext start(
+    public ConfigurableApplicationContext start(
             List<Class<?>> sources, Consumer<GenericApplicationContext> beans, String... properties) {
         var application = new SpringApplication(sources.toArray(Class<?>[]::new));
         application.setWebApplicationType(WebApplicationType.NONE);
@@ -70,7 +70,7 @@ final class Applications implements AfterEachCallback {
         }
     }
 
-    <T extends AutoCloseable> T closeLater(T resource) {
+    public <T extends AutoCloseable> T closeLater(T resource) {
         open.add(0, resource);
         return resource;
     }

@@ -23,6 +23,7 @@ import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SampleSettings;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;

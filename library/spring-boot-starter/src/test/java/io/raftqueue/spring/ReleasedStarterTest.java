@@ -19,6 +19,9 @@ import io.raftqueue.released.PublicApi;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.spring.internal.schedule.JobTimer;
+import io.raftqueue.spring.internal.schedule.Schedule;
+import io.raftqueue.spring.internal.schedule.TimerStep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** An application written for the starter of a release keeps its code, its properties, its outbox and its jobs. */
-class ReleasedStarterTest {
+public class ReleasedStarterTest {
     private static final Path RECORDED = Path.of("../src/test/resources/released");
 
     /** The release sent the ticks up to 09:00:25 and, after an outage, those of the minute before 10:00:25. It ran one. */
@@ -55,7 +58,7 @@ class ReleasedStarterTest {
     @RegisterExtension
     final Applications applications = new Applications();
 
-    static List<String> recorded(String release, String name) throws IOException {
+    public static List<String> recorded(String release, String name) throws IOException {
         return Files.readAllLines(RECORDED.resolve(release + "-" + name));
     }
 
@@ -139,7 +142,7 @@ class ReleasedStarterTest {
         assertRecordedRowsAreRelayed(release, applications, database);
     }
 
-    static void assertRecordedRowsAreRelayed(String release, Applications applications, DataSource database)
+    public static void assertRecordedRowsAreRelayed(String release, Applications applications, DataSource database)
             throws Exception {
         boolean hasTenants = Releases.since("c93a9305").contains(release);
         var jdbc = new JdbcTemplate(database);

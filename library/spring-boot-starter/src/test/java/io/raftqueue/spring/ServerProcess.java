@@ -12,12 +12,12 @@ import java.time.Duration;
 import java.util.List;
 
 /** Starts the programs of the database fixtures. */
-final class ServerProcess {
-    static final boolean ROOT = "root".equals(System.getProperty("user.name"));
+public final class ServerProcess {
+    public static final boolean ROOT = "root".equals(System.getProperty("user.name"));
 
     private ServerProcess() {}
 
-    static Process launch(List<String> command, Path log) throws IOException {
+    public static Process launch(List<String> command, Path log) throws IOException {
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
@@ -25,7 +25,7 @@ final class ServerProcess {
     }
 
     /** Returns when the server accepts connections to this URL. */
-    static Process start(List<String> command, Path log, String url) throws IOException {
+    public static Process start(List<String> command, Path log, String url) throws IOException {
         Process process = launch(command, log);
         try {
             await().atMost(Duration.ofMinutes(3)).until(() -> {

@@ -11,7 +11,10 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
-import io.raftqueue.spring.MySqlServer.Product;
+import io.raftqueue.spring.internal.outbox.MySqlServer;
+import io.raftqueue.spring.internal.outbox.MySqlServer.Product;
+import io.raftqueue.spring.internal.schedule.JobTimer;
+import io.raftqueue.spring.internal.schedule.Schedule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +41,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Records the API, the properties, the outbox tables, handover notes and a job timer of the starter on the class path, for {@link
- * ReleasedStarterTest} and {@link MariaDbOutboxTest}. It needs MariaDB.
+ * ReleasedStarterTest} and {@code MariaDbOutboxTest}. It needs MariaDB.
  * {@code java -cp TEST-CLASS-PATH io.raftqueue.spring.StarterRecorder library/src/test/resources/released/COMMIT}
  */
 final class StarterRecorder {

@@ -17,6 +17,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.spring.internal.support.SetupException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;

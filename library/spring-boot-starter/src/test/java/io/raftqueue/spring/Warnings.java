@@ -11,13 +11,13 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
 /** Collects the starter's warnings and errors. */
-final class Warnings extends AppenderBase<ILoggingEvent> implements AfterEachCallback {
-    final List<String> lines = new CopyOnWriteArrayList<>();
+public final class Warnings extends AppenderBase<ILoggingEvent> implements AfterEachCallback {
+    public final List<String> lines = new CopyOnWriteArrayList<>();
 
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.raftqueue.spring");
 
     /** Spring Boot resets the logging when it starts, so an application's test calls this from an initializer. */
-    void collect() {
+    public void collect() {
         start();
         logger.addAppender(this);
     }

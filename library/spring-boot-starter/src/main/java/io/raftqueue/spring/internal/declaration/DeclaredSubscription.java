@@ -1,0 +1,151 @@
+package io.raftqueue.spring.internal.declaration;
+
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.text.FilterText;
+import io.raftqueue.internal.text.HeaderFilter;
+import io.raftqueue.spring.internal.support.Loggers;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The subscription of a listener. A message that a filter has excluded cannot be recovered, so an application only widens an
+ * existing filter until it is ready. A failed start leaves the wider filter, because another instance may rely on it by then.
+ */
+final class DeclaredSubscription implements Declaration {
+    private static final Logger LOG = Loggers.of(QueueConfigurer.class);
+
+    private final RaftQueue<?> topic;
+    private final ListenerSubscription declared;
+    private final Handover handover;
+    private volatile boolean replaced;
+
+    DeclaredSubscription(QueueProvider provider, ListenerSubscription declared) {
+        this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
+        this.declared = declared;
+        this.handover = new Handover(provider, declared.subscription().queue());
+    }
+
+    @Override
+    public String name() {
+        return declared.name();
+    }
+
+    @Override
+    public boolean apply(Stage stage) {
+        boolean ready = stage == Stage.READY;
+        Subscription wanted = declared.subscription();
+        Subscription before;
+        try {
+            before = current();
+        } catch (UnsupportedOperationException | NotAllowedException unreadable) {
+            topic.addSubscription(wanted); // works through a partial wrapper, or names the roles that the token lacks
+            return true;
+        }
+        Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
+        if (before != null && !before.equals(next)) {
+            replaced = true;
+            handover.take(note(before)); // a note must not outlive its value
+        }
+        topic.addSubscription(next);
+        if (before == null || before.equals(wanted)) {
+            LOG.info("applied {}", this);
+        } else if (next.equals(wanted)) {
+            LOG.warn("{} replaces {} with {}", this, describe(before), describe(wanted));
+        } else {
+            LOG.warn(
+                    "{} will replace {} with {} when the application is ready, and has {} until then",
+                    this,
+                    describe(before),
+                    describe(wanted),
+                    describe(next));
+        }
+        if (before == null && ready) { // a service that only starts now expects no earlier messages
+            reportMissed();
+        }
+        return next.equals(wanted);
+    }
+
+    @Override
+    public boolean hasReplaced() {
+        return replaced;
+    }
+
+    @Override
+    public void handOver() {
+        if (declared.subscription().equals(current())) {
+            handover.leave(note(declared.subscription()));
+        }
+    }
+
+    @Override
+    public boolean takeOver() {
+        Subscription actual = current();
+        return actual != null && handover.take(note(actual)) && apply(Stage.READY);
+    }
+
+    /** Instances of different releases compare this text. */
+    private String note(Subscription subscription) {
+        return "topic=" + topic.name() + " filter=" + subscription.filter() + " dropWhenFull="
+                + subscription.dropWhenFull();
+    }
+
+    /**
+     * A filter that only approximates the union gives the listeners messages that no version wants, so it is used only where the
+     * application would otherwise lose its own sends.
+     */
+    private static Subscription widened(Subscription current, Subscription wanted, Stage stage) {
+        HeaderFilter own = FilterText.parseAll(wanted.filter());
+        HeaderFilter other = FilterText.parseAll(current.filter());
+        HeaderFilter union = stage == Stage.SENDING ? own.cover(other) : own.union(other);
+        return union == null
+                ? current
+                : Subscription.of(current.queue())
+                        .filter(FilterText.format(union))
+                        .dropWhenFull(current.dropWhenFull());
+    }
+
+    private void reportMissed() {
+        long stored = topic.size();
+        if (stored > 0) {
+            LOG.warn(
+                    "topic {} holds {} messages that were sent while it had no subscriber: once all services have subscribed,"
+                            + " pass them on with `queue move {} {}`",
+                    topic.name(),
+                    stored,
+                    topic.name(),
+                    topic.name());
+        }
+    }
+
+    @Override
+    public @Nullable String difference() {
+        Subscription actual = current();
+        return declared.subscription().equals(actual)
+                ? null
+                : "declares " + describe(declared.subscription()) + ", but the cluster has "
+                        + (actual == null ? "no such subscription" : describe(actual));
+    }
+
+    private @Nullable Subscription current() {
+        return topic.subscriptions().stream()
+                .map(SubscriptionStatus::subscription)
+                .filter(each -> each.queue().equals(declared.subscription().queue()))
+                .findAny()
+                .orElse(null);
+    }
+
+    private static String describe(Subscription subscription) {
+        return (subscription.filter().isEmpty() ? "the empty filter" : "the filter " + subscription.filter())
+                + (subscription.dropWhenFull() ? " and dropWhenFull" : "");
+    }
+
+    @Override
+    public String toString() {
+        return declared.toString();
+    }
+}
