@@ -28,7 +28,7 @@ interface Declaration {
     /** Whether this instance has replaced a value that another version of the application may want back. Does not block. */
     boolean hasReplaced();
 
-    /** Leaves a {@link Handover} note for each value that this instance has put in place of another, if the cluster still has it. */
+    /** Leaves a {@linkplain HandoverNotes note} for each value that this instance has put in place of another, if the cluster still has it. */
     void handOver();
 
     /** Replaces the differing values for which a stopped instance has left a note, and returns whether there were any. */

@@ -23,9 +23,9 @@ final class DeclaredSettings implements Declaration {
 
     private final QueueProvider provider;
     private final RaftQueue<?> queue;
-    private final Handover handover;
+    private final HandoverNotes notes;
 
-    /** In the form in which the cluster reports them. */
+    /** The declared values by setting, in the form in which the cluster reports them. */
     private final Map<String, String> values = new TreeMap<>();
 
     private final Map<String, String> replaced = new ConcurrentHashMap<>();
@@ -36,7 +36,7 @@ final class DeclaredSettings implements Declaration {
                 (name, value) -> values.put(name, QueueSetting.named(name).checked(value)));
         this.provider = provider;
         this.queue = provider.queue(queue, PayloadCodec.raw());
-        this.handover = new Handover(provider, queue);
+        this.notes = new HandoverNotes(provider, queue);
     }
 
     @Override
@@ -78,7 +78,7 @@ final class DeclaredSettings implements Declaration {
 
     @Override
     public void handOver() {
-        declaredFor(stillReplaced()).forEach((name, value) -> handover.leave(note(name, value)));
+        declaredFor(stillReplaced()).forEach((name, value) -> notes.leave(note(name, value)));
     }
 
     @Override
@@ -99,8 +99,8 @@ final class DeclaredSettings implements Declaration {
     }
 
     private boolean takeNotes(String name, String value) {
-        boolean forAll = handover.take(note(name, value));
-        return handover.take(noteForSiblings(name, value)) || forAll;
+        boolean forAll = notes.take(note(name, value));
+        return notes.take(noteForSiblings(name, value)) || forAll;
     }
 
     private static String note(String name, String value) {
@@ -127,7 +127,7 @@ final class DeclaredSettings implements Declaration {
         if (!restored.isEmpty()) {
             change(restored);
             LOG.warn("the application has failed to start, so queue {} has {} again", queue.name(), restored);
-            restored.forEach((name, value) -> handover.leave(noteForSiblings(name, value)));
+            restored.forEach((name, value) -> notes.leave(noteForSiblings(name, value)));
         }
     }
 

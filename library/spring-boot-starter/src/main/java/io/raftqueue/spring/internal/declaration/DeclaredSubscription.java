@@ -21,13 +21,13 @@ final class DeclaredSubscription implements Declaration {
 
     private final RaftQueue<?> topic;
     private final ListenerSubscription declared;
-    private final Handover handover;
+    private final HandoverNotes notes;
     private volatile boolean replaced;
 
     DeclaredSubscription(QueueProvider provider, ListenerSubscription declared) {
         this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
         this.declared = declared;
-        this.handover = new Handover(provider, declared.subscription().queue());
+        this.notes = new HandoverNotes(provider, declared.subscription().queue());
     }
 
     @Override
@@ -49,7 +49,7 @@ final class DeclaredSubscription implements Declaration {
         Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
         if (before != null && !before.equals(next)) {
             replaced = true;
-            handover.take(note(before)); // a note must not outlive its value
+            notes.take(note(before)); // a note must not outlive its value
         }
         topic.addSubscription(next);
         if (before == null || before.equals(wanted)) {
@@ -78,14 +78,14 @@ final class DeclaredSubscription implements Declaration {
     @Override
     public void handOver() {
         if (declared.subscription().equals(current())) {
-            handover.leave(note(declared.subscription()));
+            notes.leave(note(declared.subscription()));
         }
     }
 
     @Override
     public boolean takeOver() {
         Subscription actual = current();
-        return actual != null && handover.take(note(actual)) && apply(Stage.READY);
+        return actual != null && notes.take(note(actual)) && apply(Stage.READY);
     }
 
     /** Instances of different releases compare this text. */

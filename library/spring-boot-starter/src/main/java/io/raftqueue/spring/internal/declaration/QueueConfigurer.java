@@ -8,9 +8,9 @@ import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.spring.internal.declaration.Declaration.Stage;
-import io.raftqueue.spring.internal.schedule.JobTimerThread;
 import io.raftqueue.spring.internal.support.Loggers;
 import io.raftqueue.spring.internal.support.SetupException;
+import io.raftqueue.spring.internal.support.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,7 +47,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
  *
  * <p>Each {@link Declaration} is applied once to each cluster. A later difference is only reported, because it comes from an
  * operator or from another version of the application, and instances that insisted would overwrite each other. The
- * exception is a value whose instance has stopped: see {@link Handover}.
+ * exception is a value whose instance has stopped: see {@link HandoverNotes}.
  */
 public final class QueueConfigurer
         implements InitializingBean, DisposableBean, ApplicationContextAware, ApplicationListener<ApplicationEvent> {
@@ -66,7 +66,7 @@ public final class QueueConfigurer
     private final List<DeclaredSettings> declaredSettings = new ArrayList<>();
     private final Map<String, Change> settings = new HashMap<>();
 
-    /** By topic. */
+    /** The declared subscriptions, by topic. */
     private final Map<String, List<Change>> subscriptions = new ConcurrentHashMap<>();
 
     private final List<Runnable> observers = new CopyOnWriteArrayList<>();
@@ -85,13 +85,13 @@ public final class QueueConfigurer
         /** The queues whose settings come first, because they must apply to the first message that is forwarded. */
         private final List<String> prerequisites;
 
-        /** The epoch of the last cluster that has applied or refused it, or 0. */
+        /** The epoch of the last cluster that has applied or refused the declaration, or 0. */
         private volatile int answeredIn;
 
-        /** Whether a part waits for the application to become ready. */
+        /** Whether a part of the declaration waits for the application to become ready. */
         volatile boolean partial;
 
-        /** The stage in which it was last applied. */
+        /** The stage in which the declaration was last applied. */
         private volatile Stage appliedIn = Stage.STARTING;
 
         /** Null unless the cluster's last answer was a refusal. */
@@ -176,7 +176,11 @@ public final class QueueConfigurer
         }
     }
 
-    /** @param queues the values of settings, by queue and by name */
+    /**
+     * Validates the declared settings, and changes nothing yet.
+     *
+     * @param queues the values of settings, by queue and by name
+     */
     public QueueConfigurer(QueueProvider provider, Map<String, Map<String, String>> queues) {
         this.provider = provider;
         this.clusterEpoch = InternalNode.behind(provider) instanceof ReplicatedNode node ? node::clusterEpoch : () -> 1;
@@ -238,10 +242,10 @@ public final class QueueConfigurer
             if (allChanges().anyMatch(change -> change.declaration.hasReplaced())) {
                 Thread thread = DaemonThreads.create("raftqueue-handover", this::handOver);
                 thread.start();
-                JobTimerThread.finish(thread); // an unreachable cluster must not hold up the shutdown
+                Threads.finish(thread); // an unreachable cluster must not hold up the shutdown
             }
         } else {
-            threads.forEach(JobTimerThread::finish); // a change in flight would overtake its reversal
+            threads.forEach(Threads::finish); // a change in flight would overtake its reversal
             try {
                 declaredSettings.forEach(DeclaredSettings::revert);
             } catch (RaftQueueException e) {
@@ -253,7 +257,7 @@ public final class QueueConfigurer
     }
 
     private void handOver() {
-        threads.forEach(JobTimerThread::finish);
+        threads.forEach(Threads::finish);
         try {
             allChanges()
                     .map(change -> change.declaration)
@@ -419,7 +423,7 @@ public final class QueueConfigurer
         }
     }
 
-    /** These reads also make an idle client notice a new cluster. */
+    /** Compares the applied declarations with the cluster. These reads also make an idle client notice a new cluster. */
     private static void compare(List<Change> changes) {
         try {
             for (Change change : changes) {
@@ -439,7 +443,7 @@ public final class QueueConfigurer
                 .toList();
     }
 
-    /** Returns why some were not answered, or null. One that needs an upgrade of the cluster holds up no other. */
+    /** Returns why the cluster has not answered some changes, or null. A change that needs an upgrade of the cluster holds up no other. */
     private @Nullable RaftQueueException applyOutstanding(List<Change> changes) throws InterruptedException {
         RaftQueueException failure = null;
         for (Change change : changes) {

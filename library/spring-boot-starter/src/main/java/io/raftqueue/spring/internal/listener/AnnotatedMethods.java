@@ -24,7 +24,11 @@ import org.springframework.util.ClassUtils;
  * post-processing instances, so it also finds lazy beans.
  */
 public final class AnnotatedMethods {
-    /** @param type the bean's class, without any proxy */
+    /**
+     * An annotated method of a bean.
+     *
+     * @param type the bean's class, without any proxy
+     */
     public record Found(String beanName, Class<?> type, Method method, Annotation annotation) {
         String name() {
             return type.getSimpleName() + "." + method.getName();

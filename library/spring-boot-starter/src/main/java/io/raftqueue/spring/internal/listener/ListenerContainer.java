@@ -56,7 +56,7 @@ public final class ListenerContainer
     private volatile List<DisabledJob> disabledJobs = List.of();
     private volatile boolean readyEventPublished;
 
-    /** Spring Boot announces this after the ready event, but an application's multicaster may reorder the two. */
+    /** Spring Boot announces ACCEPTING_TRAFFIC after the ready event, but an application's multicaster may reorder the two. */
     private volatile boolean acceptingAnnounced;
 
     @GuardedBy("lock")
@@ -66,14 +66,14 @@ public final class ListenerContainer
     @GuardedBy("lock")
     private final List<JobTimerThread> timers = new ArrayList<>();
 
-    /** Each ends the thread of a disabled job. */
+    /** The actions that stop the threads of the disabled jobs. */
     @GuardedBy("lock")
     private final List<Runnable> watchers = new ArrayList<>();
 
     @GuardedBy("lock")
     private final List<CompletableFuture<Void>> draining = new ArrayList<>();
 
-    /** Completing it lets the JVM exit. */
+    /** A non-daemon thread waits for this future, so completing it lets the JVM exit. */
     @GuardedBy("lock")
     private @Nullable CompletableFuture<Boolean> keepAlive;
 
@@ -86,7 +86,11 @@ public final class ListenerContainer
     @GuardedBy("lock")
     private boolean closing;
 
-    /** @param timeout how long the startup waits for the subscriptions */
+    /**
+     * Creates a container that starts no listener before the application is ready.
+     *
+     * @param timeout how long the startup waits for the subscriptions
+     */
     public ListenerContainer(
             ApplicationContext context,
             ListenerScanner scanner,

@@ -35,7 +35,7 @@ final class ReturnValues {
             "java.util.function.Supplier",
             "kotlin.jvm.functions.Function0");
 
-    /** Their {@code get} returns the value or throws the failure. */
+    /** The types whose {@code get} method returns the value or throws the failure. */
     private static final Set<String> TRIES = Set.of("io.vavr.control.Try", "scala.util.Try");
 
     private ReturnValues() {}

@@ -35,9 +35,9 @@ final class CommitTracker {
     private final ThreadLocal<Object> boundBeforeBegin = new ThreadLocal<>();
 
     enum State {
-        /** Nothing is known against it. */
+        /** Nothing indicates that the transaction has completed, or belongs to another resource. */
         OPEN,
-        /** It has committed, and is running its callbacks. */
+        /** The transaction has committed, and is running its callbacks. */
         COMMITTED,
         /** A callback has called a transactional method, which has joined the completed transaction. */
         JOINED_AFTER_COMPLETION,
@@ -57,7 +57,7 @@ final class CommitTracker {
         manager.setTransactionExecutionListeners(listeners);
     }
 
-    /** Requires active synchronization. */
+    /** Returns the state of this thread's transaction, whose synchronization must be active. */
     State state() {
         Marker current = null;
         for (TransactionSynchronization synchronization : TransactionSynchronizationManager.getSynchronizations()) {

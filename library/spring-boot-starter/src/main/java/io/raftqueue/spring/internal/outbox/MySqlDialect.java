@@ -18,10 +18,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** The outbox on MySQL and MariaDB, through the driver of either. */
 final class MySqlDialect implements OutboxDialect {
-    /** The statement, the key, the queue and the order key. */
+    /** An upper bound for the bytes of an INSERT beside its content: the SQL text, the key, the queue and the order key. */
     private static final int STATEMENT_BYTES = 2_048;
 
-    /** Smaller statements are not worth a round trip: servers allow 16 MB or more by default. */
+    /** A statement up to this size is sent without asking the server for its limit: servers allow 16 MB or more by default. */
     private static final int UNCHECKED_BYTES = 64 << 10;
 
     @Override
@@ -135,7 +135,7 @@ final class MySqlDialect implements OutboxDialect {
         return "SELECT CONCAT(@@hostname, ':', @@port), " + OutboxDialect.schemaOf(table, "DATABASE()");
     }
 
-    /** Selects the table in {@code information_schema}. */
+    /** Returns the WHERE clause that selects the table in {@code information_schema}. */
     private static String where(String table) {
         int dot = table.indexOf('.');
         return " WHERE table_schema = " + OutboxDialect.schemaOf(table, "DATABASE()") + " AND table_name = '"

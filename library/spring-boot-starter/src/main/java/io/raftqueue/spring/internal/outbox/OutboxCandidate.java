@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** An outbox row that a relay may try to lock. It must not overtake an earlier row with which it shares either key. */
+/** An outbox row that a relay may try to lock. It must not overtake an earlier row with the same order key or tenant key. */
 record OutboxCandidate(
         long seq,
         String queue,

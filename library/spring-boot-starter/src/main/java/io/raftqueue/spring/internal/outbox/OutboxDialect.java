@@ -79,7 +79,7 @@ interface OutboxDialect {
         return OutboxIndex.TENANTS.column;
     }
 
-    /** Returns the clause of {@code ALTER TABLE} that adds that column. */
+    /** Returns the clause of {@code ALTER TABLE} that adds the column of {@link OutboxIndex#TENANTS}. */
     static String addTenantColumn() {
         return " ADD COLUMN " + OutboxIndex.TENANTS.column + " VARCHAR(128) GENERATED ALWAYS AS "
                 + OutboxCandidate.TENANT;
@@ -140,7 +140,7 @@ interface OutboxDialect {
         }
     }
 
-    /** PostgreSQL has both settings for a single transaction. */
+    /** PostgreSQL can set the isolation level and the idle timeout for a single transaction. */
     final class Postgres implements OutboxDialect {
         @Override
         public void begin(Connection connection, Duration timeout, Undo undo) throws SQLException {
@@ -187,7 +187,7 @@ interface OutboxDialect {
         }
     }
 
-    /** H2 has a level only for the session, which no pooler shares. Spring restores it. */
+    /** H2 sets the isolation level only for a whole session, which no pooler shares. Spring restores the level. */
     final class H2 implements OutboxDialect {
         @Override
         public int sessionIsolation() {

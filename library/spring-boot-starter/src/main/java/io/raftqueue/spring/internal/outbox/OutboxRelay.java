@@ -97,7 +97,7 @@ public final class OutboxRelay {
         wakeUps.release();
     }
 
-    /** Lets the relay look where its table is now. The wait is short, because the caller may hold the pool's last connection. */
+    /** Makes the relay look up the server and schema of its table again. Waits only briefly, because the caller may hold the pool's last connection. */
     void relocate() {
         Run current = run;
         if (current != null) {
@@ -134,7 +134,7 @@ public final class OutboxRelay {
         volatile boolean abandoned;
         final Map<String, String> waiting = new ConcurrentHashMap<>();
 
-        /** Incomplete while the relay has to look where its table is. */
+        /** Completes when the relay has looked up the server and schema of its table. */
         final AtomicReference<CompletableFuture<Boolean>> located = new AtomicReference<>(new CompletableFuture<>());
 
         private final Map<String, Long> skippedSince = new HashMap<>();

@@ -34,7 +34,7 @@ final class OutboxShares {
     /** Keeps the cost of a scan from growing with the backlog until the relay times out. */
     private static final long MAX_SCANNED_ROWS = 250_000;
 
-    /** Each scan gets past at least one more large tenant. */
+    /** Limits the scans for one plan. Each scan skips the rows of at least one more large tenant. */
     private static final int MAX_TENANT_SCANS = 4;
 
     private static final int MAX_ROWS_PER_SCAN = 1_000;
@@ -91,7 +91,7 @@ final class OutboxShares {
                 : List.of();
     }
 
-    /** Goes round an index, one page for each batch. */
+    /** Cycles through the values of an indexed column, one page for each batch. */
     private final class Rotation {
         private final Function<OutboxCandidate, String> valueOf;
         private String last = "";

@@ -84,7 +84,11 @@ public final class OutboxTable {
      */
     record Database(String name, @Nullable OutboxDialect dialect, boolean autoCommit) {}
 
-    /** @param idleTimeout how long a relay and the database wait for each other before they end a transaction */
+    /**
+     * Creates a handle for the table of this name, without connecting.
+     *
+     * @param idleTimeout how long a relay and the database wait for each other before they end a transaction
+     */
     public OutboxTable(DataSource dataSource, String name, Duration idleTimeout) {
         if (!name.matches("([A-Za-z_]\\w*\\.)?[A-Za-z_]\\w*")) {
             throw new SetupException(

@@ -11,7 +11,7 @@ import java.util.Set;
  * count as one tenant. Not thread-safe.
  */
 final class RefusedTenants {
-    /** Each is a bind parameter. */
+    /** Each tenant is a bind parameter of a query, and databases limit their number. */
     private static final int MAX_TENANTS = 5_000;
 
     private final Set<String> tenantKeys = new HashSet<>();
@@ -19,7 +19,7 @@ final class RefusedTenants {
     private final Set<String> queues = new HashSet<>();
     private long lastRefusalNanos;
 
-    /** Whether the queue may still accept the rows of other tenants after it has refused this row so. */
+    /** Whether the queue may still accept the rows of other tenants after it has refused this row with this failure. */
     static boolean concernsOneTenant(Throwable failure, OutboxRow row) {
         if (!(failure instanceof RaftQueueException refusal)) {
             return false;
@@ -44,7 +44,7 @@ final class RefusedTenants {
     }
 
     /**
-     * Lets all be tried again once none has been refused for this long. If each expired by itself, many refused tenants could
+     * Forgets all tenants once none has been refused for this long. If each expired by itself, many refused tenants could
      * take all rounds in turn, and the rows behind theirs would never be reached.
      */
     void expire(Duration quietTime) {

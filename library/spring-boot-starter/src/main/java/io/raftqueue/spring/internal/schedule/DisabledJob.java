@@ -7,6 +7,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.spring.internal.support.Futures;
 import io.raftqueue.spring.internal.support.Loggers;
+import io.raftqueue.spring.internal.support.Threads;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -74,14 +75,18 @@ public final class DisabledJob {
     private final String owner;
     private final String announcement = DisabledPeers.PREFIX + UUID.randomUUID();
 
-    /** @param owner see {@link JobTimer} */
+    /**
+     * Creates the disabled job of this timer queue, without starting its thread.
+     *
+     * @param owner see {@link JobTimer}
+     */
     public DisabledJob(RaftQueue<String> timers, InstantSource clock, String owner) {
         this.timers = timers;
         this.clock = clock;
         this.owner = owner;
     }
 
-    /** Starts a thread, and returns what ends it. */
+    /** Starts the thread that announces this instance, and returns the action that stops the thread. */
     public Runnable start() {
         var closed = new CountDownLatch(1);
         var attempted = new CompletableFuture<Boolean>();
@@ -92,7 +97,7 @@ public final class DisabledJob {
         boolean unused = Futures.getOrElse(attempted, FIRST_ANNOUNCEMENT.toNanos(), false);
         return () -> {
             closed.countDown();
-            JobTimerThread.finish(thread);
+            Threads.finish(thread);
         };
     }
 

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
  * have another role in the application, such as serving requests. Only in the first case does its stop disable the job.
  */
 final class DisabledPeers {
-    /** Starts the names of their announcements, whose payload is the time of their start. */
+    /** The prefix of the names of the disabled instances' announcements. The payload of each is the instance's start time. */
     static final String PREFIX = "disabled-";
 
     private static final Logger LOG = Loggers.of(JobTimer.class);

@@ -25,7 +25,11 @@ public final class JobRuns {
 
     private JobRuns() {}
 
-    /** @param timers the job's timer queue, whose holder removes a message when its delay is over */
+    /**
+     * Runs the method, unless an earlier delivery of the tick has succeeded.
+     *
+     * @param timers the job's timer queue, whose holder removes a message when its delay is over
+     */
     public static void run(RaftQueue<String> timers, Delivery<?> tick, Run method) throws Exception {
         String success = SUCCEEDED + tick.id();
         if (tick.deliveryCount() > 1 && timers.cancel(success).cancelled()) {

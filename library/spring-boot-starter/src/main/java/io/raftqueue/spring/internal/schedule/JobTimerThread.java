@@ -7,6 +7,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.spring.internal.support.Loggers;
+import io.raftqueue.spring.internal.support.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -26,7 +27,6 @@ public final class JobTimerThread {
     private static final Duration LEASE = Duration.ofSeconds(5);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
-    private static final Duration CLOSE = Duration.ofSeconds(2);
 
     private final String name;
     private final JobTimer timer;
@@ -37,7 +37,11 @@ public final class JobTimerThread {
     private volatile boolean stepping;
     private volatile Runnable removeIdleCheck = () -> {};
 
-    /** @param name of the job's method */
+    /**
+     * Creates the thread, without starting it.
+     *
+     * @param name of the job's method
+     */
     public JobTimerThread(String name, JobTimer timer) {
         this.name = name;
         this.timer = timer;
@@ -51,7 +55,7 @@ public final class JobTimerThread {
         thread.start();
     }
 
-    /** A test's clock waits for this, or one step would cover several advances and skip their ticks. */
+    /** A test's clock waits until the timer is idle, or one step would cover several advances and skip their ticks. */
     private boolean isIdle() {
         QueueStats stats = timer.timers().node().queueStats(timer.timers().name());
         return waiting != null && stats != null && stats.depth() + stats.leased() == 0 && !stepping;
@@ -65,16 +69,7 @@ public final class JobTimerThread {
         if (lease != null) {
             lease.cancel(false);
         }
-        finish(thread);
-    }
-
-    public static void finish(Thread thread) {
-        try {
-            thread.join(CLOSE.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        thread.interrupt();
+        Threads.finish(thread);
     }
 
     private boolean isOpen() {

@@ -20,7 +20,11 @@ public final class Schedule {
     private final boolean hasRelativeDays;
     private final boolean coversAllHours;
 
-    /** @throws IllegalArgumentException if the expression or the zone is invalid */
+    /**
+     * Parses a cron expression and a time zone.
+     *
+     * @throws IllegalArgumentException if the expression or the zone is invalid
+     */
     public Schedule(String expression, String zone) {
         try {
             this.cron = CronExpression.parse(expression);

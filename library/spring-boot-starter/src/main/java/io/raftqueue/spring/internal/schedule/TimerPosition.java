@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * works through the skipped time that it is in, so the job goes on, and still no tick is sent twice.
  */
 record TimerPosition(Instant cursor, List<Gap> gaps) {
-    /** Each outage leaves a gap too. The longest are kept, because they would stop the job the longest. */
+    /** Limits the stored gaps, since each outage adds one. The longest are kept, because they would stop the job the longest. */
     private static final int MAX_GAPS = 8;
 
     /** A time without sent ticks, from {@code after} exclusive to {@code upTo} inclusive. */

@@ -52,7 +52,11 @@ public final class Observations {
         return new Send(observation, traced);
     }
 
-    /** @param headers of the message whose trace is continued; called only if observations are enabled */
+    /**
+     * Returns the observation of a listener call, not yet started.
+     *
+     * @param headers of the message whose trace is continued; called only if observations are enabled
+     */
     public Observation listener(String queue, String listener, Supplier<Map<String, String>> headers) {
         Supplier<ReceiverContext<Map<String, String>>> context = () -> {
             var receiver = new ReceiverContext<Map<String, String>>(

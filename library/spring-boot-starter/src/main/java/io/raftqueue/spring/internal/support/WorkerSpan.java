@@ -16,7 +16,11 @@ public final class WorkerSpan implements AutoCloseable {
         this.end = end;
     }
 
-    /** @param end closes the span's scope, and is told whether to report the span */
+    /**
+     * Registers the span of this thread.
+     *
+     * @param end closes the span's scope, and is told whether to report the span
+     */
     public static WorkerSpan open(Consumer<Boolean> end) {
         var span = new WorkerSpan(end);
         CURRENT.set(span);

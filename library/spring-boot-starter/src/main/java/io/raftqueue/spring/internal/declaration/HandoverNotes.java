@@ -19,7 +19,7 @@ import org.slf4j.Logger;
  *
  * <p>A note is a named message, so that the role {@code send} suffices and only one instance can take it.
  */
-final class Handover {
+final class HandoverNotes {
     private static final Logger LOG = Loggers.of(QueueConfigurer.class);
 
     /** Outlasts the time between two comparisons, also with thousands of declarations. */
@@ -31,7 +31,7 @@ final class Handover {
     /** Repeated refusals would fill the cluster's audit log. */
     private volatile boolean refused;
 
-    Handover(QueueProvider provider, String declaredQueue) {
+    HandoverNotes(QueueProvider provider, String declaredQueue) {
         this.provider = provider;
         this.queue = declaredQueue + ".handover";
     }
