@@ -405,6 +405,12 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
+    public boolean allowsOneDelivery(String queue) {
+        QueueStats stats = handle(queue).node().queueStats(queue);
+        return stats != null && stats.settings().maxDeliveries() == 1;
+    }
+
+    @Override
     public boolean isPaused(String queue) {
         QueueStats stats = handle(queue).node().queueStats(queue);
         return stats != null && stats.settings().paused();

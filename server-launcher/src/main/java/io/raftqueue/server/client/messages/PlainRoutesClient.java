@@ -332,6 +332,12 @@ final class PlainRoutesClient implements QueueClient {
     @Override
     public void close() {}
 
+    @Override
+    public boolean allowsOneDelivery(String queue) throws InterruptedException {
+        JsonNode stats = retrying.get(ClusterClient.queue(queue)).json();
+        return stats.findPath("maxDeliveries").asInt() == 1;
+    }
+
     /** Threads that each lease and process one message at a time. */
     private final class PollingWorker implements Worker {
         private final String queue;

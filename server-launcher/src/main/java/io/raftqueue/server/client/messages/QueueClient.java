@@ -125,6 +125,9 @@ public interface QueueClient extends AutoCloseable {
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
 
+    /** Whether the queue's {@code maxDeliveries} is 1, so that a message must not be released once its job has started. */
+    boolean allowsOneDelivery(String queue) throws InterruptedException;
+
     /** Whether the queue was paused at the last call. */
     default boolean isPaused(String queue) {
         return false;

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class MessageProcess {
     private static final int REJECTED = 100;
 
+    /** The exit code after SIGTERM. */
+    private static final int TERMINATED = 128 + 15;
+
     private static final long DRAIN_MILLIS = 500;
 
     private final EncodedMessage message;
@@ -117,6 +120,15 @@ final class MessageProcess {
 
     boolean isTerminated() {
         return !terminationReason.isEmpty();
+    }
+
+    /** Whether SIGTERM has ended the process, and this program has not sent it. Call it after the exit. */
+    boolean wasTerminatedFromOutside() {
+        return !isTerminated() && process.exitValue() == TERMINATED;
+    }
+
+    String terminationReason() {
+        return terminationReason;
     }
 
     /** Waits for the process to exit, and returns how to settle its message. */

@@ -84,6 +84,9 @@ public final class WorkCommand extends SingleQueueCommand {
 
     private static final Duration KILL_GRACE_PERIOD = Duration.ofSeconds(5);
 
+    /** Why a second signal terminates the commands. */
+    private static final String STOPPED = "stopped";
+
     @Parameters(
             index = "1..*",
             arity = "1..*",
@@ -178,7 +181,7 @@ public final class WorkCommand extends SingleQueueCommand {
             Signals.onSignal(signal -> onSignal(signal, children));
             try (QueueClient client = connect(cluster)) {
                 if (client != null && !isStopping()) {
-                    work(client, lease, (leased, cancelled) -> handle(children, timeout, leased, cancelled));
+                    work(client, lease, (leased, cancelled) -> handle(client, children, timeout, leased, cancelled));
                 }
             }
         }
@@ -300,20 +303,22 @@ public final class WorkCommand extends SingleQueueCommand {
         }
     }
 
-    private Verdict handle(ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
+    private Verdict handle(
+            QueueClient client, ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
             throws InterruptedException {
         handling.incrementAndGet();
         try {
             return draining || isStopping()
                     ? new Verdict(Settlement.release())
-                    : run(children, timeout, leased, cancelled);
+                    : run(client, children, timeout, leased, cancelled);
         } finally {
 
             handling.decrementAndGet();
         }
     }
 
-    private Verdict run(ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
+    private Verdict run(
+            QueueClient client, ChildProcesses children, Duration timeout, Leased leased, BooleanSupplier cancelled)
             throws InterruptedException {
 
         MessageProcess process;
@@ -340,6 +345,9 @@ public final class WorkCommand extends SingleQueueCommand {
             running.remove(process);
             children.onExit(process.process());
         }
+        if (outcome.kind() == Settlement.Kind.NACK && wasEndedByShutdown(process) && !client.allowsOneDelivery(queue)) {
+            outcome = Settlement.release();
+        }
         everRan |= process.execFailure().isEmpty();
         if (!everRan) { // the message is not at fault
             outcome = Settlement.release();
@@ -350,6 +358,12 @@ public final class WorkCommand extends SingleQueueCommand {
             stop.countDown();
         }
         return new Verdict(outcome, outcome.kind() == Settlement.Kind.ACK ? process.result() : null);
+    }
+
+    /** A service manager signals the commands together with this program, whose own signal may be handled a moment later. */
+    private boolean wasEndedByShutdown(MessageProcess process) throws InterruptedException {
+        return process.terminationReason().equals(STOPPED)
+                || (process.wasTerminatedFromOutside() && stop.await(PAUSE_MILLIS, MILLISECONDS));
     }
 
     private Future<?> terminateWhen(BooleanSupplier cancelled, MessageProcess process, ChildProcesses children) {
@@ -383,7 +397,7 @@ public final class WorkCommand extends SingleQueueCommand {
         if (first && !running.isEmpty()) {
             log("stopping: waiting for " + running.size() + " running; a second signal stops them");
         } else if (!first && !same) {
-            Runnable termination = () -> running.forEach(item -> terminate(item, children, "stopped", true));
+            Runnable termination = () -> running.forEach(item -> terminate(item, children, STOPPED, true));
             termination.run();
             Future<?> unused = scheduler.schedule(termination, KILL_GRACE_PERIOD.toNanos(), NANOSECONDS);
             Future<?> unusedToo = scheduler.schedule(this::giveUp, 3 * KILL_GRACE_PERIOD.toNanos(), NANOSECONDS);
