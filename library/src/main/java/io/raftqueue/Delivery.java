@@ -90,7 +90,7 @@ public interface Delivery<T> extends AutoCloseable {
      * Reports how far the job has come. Others see the value in {@link RaftQueue#outcome}, and the next delivery of the
      * message gets it as its {@link #checkpoint(Class)}. It does not block, and does not extend the lease. At most one value
      * a second is written, the latest, and so is the last one before a nack, a release or a graceful shutdown. A failed write
-     * is logged and repeated.
+     * is logged and repeated, also while a member still runs a release before 0.6.0.
      *
      * @param value of any type; it is encoded now, like a {@linkplain #setResult(Object) result}
      * @throws StaleDeliveryException if an earlier write or extension has found the message cancelled, with
@@ -98,7 +98,6 @@ public interface Delivery<T> extends AutoCloseable {
      *     time is over. The value is not stored. Let it end the handler: a worker does not count it as a failure
      * @throws CodecException if it cannot be encoded. The lease continues, and the earlier value stays
      * @throws MessageTooLargeException if it has more than 4,096 bytes; likewise
-     * @throws NoLeaderException with {@link ErrorCode#UPGRADE_REQUIRED} until all members run 0.6.0 or later
      * @throws IllegalStateException if the delivery is already settled
      * @since 0.6.0
      */

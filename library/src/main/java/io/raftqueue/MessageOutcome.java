@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Jackson and Gson write it with the fields of the HTTP API, so a web controller can return it: {@code state} in lower case and, where
  * they apply, {@code id}, {@code error}, {@code movedTo}, {@code movedId}, {@code contentType} and {@code result} (JSON or text,
  * otherwise {@code resultBase64}). Ids are strings. A pending message may have
- * {@code deliveryCount}, {@code lastError} and {@code progress} (or {@code progressBase64}).
+ * {@code deliveryCount}, {@code lastError}, {@code cancelled} and {@code progress} (or {@code progressBase64}).
  *
  * @since 0.5.0
  */
@@ -55,6 +55,17 @@ public interface MessageOutcome {
     /** Returns whether the message is ready, delayed or leased, as after a wait that has timed out. */
     default boolean isPending() {
         return state() == State.READY || state() == State.DELAYED || state() == State.LEASED;
+    }
+
+    /**
+     * Returns whether the message is {@link State#CANCELLED}, or was {@linkplain RaftQueue#cancel(long) cancelled} and stays
+     * {@link State#LEASED} until its handler stops. The latter still becomes {@link State#DONE} if that handler acknowledges
+     * it, and a client learns of it only from a node of 0.7.0 or later.
+     *
+     * @since 0.7.0
+     */
+    default boolean isCancelled() {
+        return state() == State.CANCELLED;
     }
 
     /**

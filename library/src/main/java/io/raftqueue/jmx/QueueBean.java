@@ -579,6 +579,9 @@ final class QueueBean implements QueueMXBean {
         EncodedMessage result = outcome.result(PayloadCodec.raw());
         EncodedMessage progress = outcome.progress(PayloadCodec.raw());
         return outcome
+                + (outcome.isPending() && outcome.isCancelled()
+                        ? "\ncancelled: until its handler stops, it stays leased"
+                        : "")
                 + (progress == null ? "" : "\nprogress: " + MessageRow.preview(progress.payload()))
                 + (outcome.deliveryCount() == 0 ? "" : "\ndeliveries: " + outcome.deliveryCount())
                 + (outcome.lastError() == null ? "" : "\nlast error: " + outcome.lastError())
@@ -669,7 +672,8 @@ final class QueueBean implements QueueMXBean {
                 ? ""
                 : "; message " + result.leasedId() + " of that name is leased, and was left alone";
         if (!result.cancelled()) {
-            throw new IllegalArgumentException("queue " + this.name + " has no waiting message named " + name + leased);
+            throw new IllegalArgumentException("queue " + this.name + " has no waiting message named " + name + leased
+                    + (leased.isEmpty() && CancelText.mayBeId(name) ? "; if that is its id, use cancelById" : ""));
         }
         return "message " + result.cancelledId() + " is cancelled, on all members" + leased;
     }

@@ -20,6 +20,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -209,6 +210,42 @@ class LongJobsTest {
                 .hasMessageContainingAll("progress", "java.lang.Object");
         job.release();
         assertThat(queue.lease().checkpoint(byte[].class)).hasSize(4_096);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCancellationIsVisibleWhileTheMessageIsLeased(boolean remote) throws Exception {
+        RaftQueue<String> queue = jobs(remote, "export");
+        Delivery<String> job = queue.lease();
+        List<String> lookups = List.of("GET /messages/1/outcome", "GET /messages/1", "GET /messages?state=leased");
+        assertThat(queue.outcome(1).isCancelled()).isFalse();
+        for (String lookup : lookups) {
+            assertThat(request(lookup, "").text()).contains("leased").doesNotContain("cancelled");
+        }
+
+        queue.cancel(1);
+
+        for (String lookup : lookups) {
+            assertThat(request(lookup, "").text()).contains(json("'state':'leased'"), json("'cancelled':true"));
+        }
+        assertThat(queue.outcome(1).isCancelled()).isTrue();
+        assertThat(new ObjectMapper().writeValueAsString(queue.outcome(1))).contains(json("'cancelled':true"));
+        queue.changeSettings(Map.of("keepOutcomes", "0s"));
+        assertThat(request("GET /messages/1", "").text()).contains(json("'cancelled':true"));
+        job.release();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void cancellingByIdInATopicWarns(boolean remote) throws Exception {
+        RaftQueue<String> topic = (remote ? client : node).queue(name, String.class);
+        topic.addSubscription(Subscription.of(name + "-audit"));
+        long id = topic.send("event");
+
+        try (var log = new LoggedLines("io.raftqueue.internal.node.EffectWarnings")) {
+            assertThat(topic.cancel(id)).isEqualTo(CancelResult.GONE);
+            assertThat(log.drain()).singleElement().asString().contains("is a topic", name + "-audit");
+        }
     }
 
     @Test

@@ -77,7 +77,7 @@ class LongJobUpgradeIT {
             assertThatThrownBy(() -> jobs.cancel(1)).hasMessageContaining("can cancel by id");
             long id = jobs.send("job");
             Delivery<String> job = jobs.lease();
-            assertThatThrownBy(() -> job.progress(1)).hasMessageContaining("has progress");
+            job.progress(1); // only logged, or a rollout would dead-letter its jobs
             assertThat(post(job, "progress", "{\"progress\":1}")).contains("upgrade-required", "has progress");
             assertThat(jobs.progress(id, Integer.class)).isNull();
             CommandRun cancel = CommandRun.queue(

@@ -66,7 +66,10 @@ public enum Feature {
     SQS_BATCHES_BY_TENANT(CommandCodec.LEVEL_10),
 
     /** A refusal says exactly what is full, and a client decodes the causes of failures. */
-    ERROR_CAUSES(CommandCodec.LEVEL_10);
+    ERROR_CAUSES(CommandCodec.LEVEL_10),
+
+    /** A client decodes an outcome that says that its leased message was cancelled. */
+    VISIBLE_CANCELLATIONS(CommandCodec.LEVEL_11);
 
     private final int level;
 

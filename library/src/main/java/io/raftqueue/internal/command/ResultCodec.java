@@ -136,7 +136,11 @@ public final class ResultCodec {
             .add(
                     Result.LookedUp.class,
                     (result, out) -> StoredOutcome.writeAllWithAttempts(result.outcomes(), out),
-                    in -> new Result.LookedUp(StoredOutcome.readAllWithAttempts(in)));
+                    in -> new Result.LookedUp(StoredOutcome.readAllWithAttempts(in)))
+            .add(
+                    Result.LookedUp.class,
+                    (result, out) -> StoredOutcome.writeAllWithCancellations(result.outcomes(), out),
+                    in -> new Result.LookedUp(StoredOutcome.readAllWithCancellations(in)));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
@@ -162,6 +166,9 @@ public final class ResultCodec {
     private static final int LEASED_WITH_PROGRESS = 27;
     private static final int SETTLED_WITH_CANCELLED = 28;
     private static final int LOOKED_UP_WITH_ATTEMPTS = 29;
+
+    // The tags of level 11.
+    private static final int LOOKED_UP_WITH_CANCELLATIONS = 30;
 
     private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
@@ -221,6 +228,9 @@ public final class ResultCodec {
         } else if (result instanceof Result.Settled settled
                 && !settled.cancelled().isEmpty()) {
             return SETTLED_WITH_CANCELLED;
+        } else if (result instanceof Result.LookedUp found
+                && found.outcomes().stream().anyMatch(StoredOutcome::hasCancelledLease)) {
+            return LOOKED_UP_WITH_CANCELLATIONS;
         } else if (result instanceof Result.LookedUp found
                 && found.outcomes().stream().anyMatch(each -> each.attempts() != null)) {
             return LOOKED_UP_WITH_ATTEMPTS;

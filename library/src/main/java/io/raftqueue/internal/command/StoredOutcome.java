@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param bodyQueue with {@code body}, the log location of its result or error text; 0 if it has none
  * @param movedTo the queue that has stored the message again; null if it has not moved, or that queue was deleted
  * @param movedId its id there, or 0
- * @param attempts null unless it is pending and has been delivered. If its queue keeps no outcomes, also unless it has progress
+ * @param attempts null unless it is pending and has been delivered. If its queue keeps no outcomes, also unless it has progress or
+ *     was cancelled
  */
 public record StoredOutcome(
         long id,
@@ -29,8 +30,14 @@ public record StoredOutcome(
      * What the deliveries of a pending message have left. Its last error is the outcome's body.
      *
      * @param progressBody the location of its progress in the outcome's body queue, or 0
+     * @param cancelled whether it was cancelled, and stays leased until its handler stops
      */
-    public record Attempts(StoredState state, int deliveries, long progressBody) {}
+    public record Attempts(StoredState state, int deliveries, long progressBody, boolean cancelled) {
+        public Attempts(StoredState state, int deliveries, long progressBody) {
+            this(state, deliveries, progressBody, false);
+        }
+    }
+
     /** The most lookups in one request of a client. */
     public static final int MAX_PER_REQUEST = 500;
 
@@ -49,6 +56,19 @@ public record StoredOutcome(
 
     public StoredOutcome withoutAttempts() {
         return attempts == null ? this : new StoredOutcome(id, kind);
+    }
+
+    public boolean hasCancelledLease() {
+        return attempts != null && attempts.cancelled;
+    }
+
+    /** Returns a copy that says whether its lease is cancelled, unless it has no attempts. */
+    public StoredOutcome withCancelledLease(boolean cancelled) {
+        if (attempts == null) {
+            return this;
+        }
+        var changed = new Attempts(attempts.state, attempts.deliveries, attempts.progressBody, cancelled);
+        return new StoredOutcome(id, kind, bodyQueue, body, movedTo, movedId, changed);
     }
 
     public boolean hasBody() {
@@ -95,6 +115,17 @@ public record StoredOutcome(
     static List<StoredOutcome> readAllWithAttempts(WireReader in) {
         List<StoredOutcome> outcomes = readAll(in);
         outcomes.replaceAll(each -> in.getFlag() ? each.readAttempts(in) : each);
+        return outcomes;
+    }
+
+    static void writeAllWithCancellations(List<StoredOutcome> outcomes, WireWriter out) {
+        writeAllWithAttempts(outcomes, out);
+        outcomes.forEach(outcome -> out.putFlag(outcome.hasCancelledLease()));
+    }
+
+    static List<StoredOutcome> readAllWithCancellations(WireReader in) {
+        List<StoredOutcome> outcomes = readAllWithAttempts(in);
+        outcomes.replaceAll(each -> each.withCancelledLease(in.getFlag()));
         return outcomes;
     }
 

@@ -8,7 +8,6 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
@@ -23,6 +22,7 @@ import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.time.Clock;
@@ -139,8 +139,8 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
-    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
-        return new MemberOutcomes(replica, threads.readers()).progress(queue.name(), ids);
+    public Map<Long, JobState> jobStates(RaftQueue<?> queue, List<Long> ids) {
+        return new MemberOutcomes(replica, threads.readers()).jobStates(queue.name(), ids);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.spi.JobState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,9 +56,9 @@ record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSourc
         return body == 0 ? null : replica.body(outcome.bodyQueue(), body);
     }
 
-    /** See {@link io.raftqueue.internal.spi.InternalNode#progress}. */
-    Map<Long, EncodedMessage> progress(String queue, List<Long> ids) {
-        Map<Long, EncodedMessage> values = new HashMap<>();
+    /** See {@link io.raftqueue.internal.spi.InternalNode#jobStates}. */
+    Map<Long, JobState> jobStates(String queue, List<Long> ids) {
+        Map<Long, JobState> jobs = new HashMap<>();
         List<OutcomeLookup> lookups =
                 ids.stream().map(id -> new OutcomeLookup(queue, id)).toList();
         for (StoredOutcome outcome : Calls.await(replica.outcomes(lookups))) {
@@ -65,10 +66,11 @@ record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSourc
                     ? null
                     : Calls.await(withBody(new OutcomeLookup(queue, outcome.id()), outcome))
                             .progress();
-            if (value != null) {
-                values.put(outcome.id(), FetchedMessage.encoded(outcome.id(), value));
+            if (value != null || outcome.hasCancelledLease()) {
+                EncodedMessage progress = value == null ? null : FetchedMessage.encoded(outcome.id(), value);
+                jobs.put(outcome.id(), new JobState(progress, outcome.hasCancelledLease()));
             }
         }
-        return values;
+        return jobs;
     }
 }

@@ -6,7 +6,6 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
-import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
@@ -14,6 +13,7 @@ import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteBackend;
 import io.raftqueue.internal.spi.ClientEndpoint;
+import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.OutputStream;
@@ -101,7 +101,7 @@ final class ClientNode extends ReplicatedNode {
     }
 
     @Override
-    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
+    public Map<Long, JobState> jobStates(RaftQueue<?> queue, List<Long> ids) {
         return Map.of();
     }
 

@@ -21,6 +21,7 @@ import io.raftqueue.internal.spi.FailureScope;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +80,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @GuardedBy("this")
     private @Nullable ProgressWriter progressWriter;
+
+    /** The latest progress, and when it was first reported. */
+    private record ProgressChange(MessageBody value, long at) {}
+
+    private volatile @Nullable ProgressChange progressChange;
 
     private volatile boolean returned;
 
@@ -360,12 +366,22 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
                             + " was not stored, because its worker is shutting down: stop processing it");
         }
         leases.node.checkRunning();
-        progressWriter().report(new LongJobs(leases.queue).encodeProgress(value, codec));
+        MessageBody body = new LongJobs(leases.queue).encodeProgress(value, codec);
+        ProgressChange last = progressChange;
+        if (last == null || !Arrays.equals(last.value().payload(), body.payload())) {
+            progressChange = new ProgressChange(body, leases.clock().leaseNanoTime());
+        }
+        progressWriter().report(body);
+    }
+
+    @Override
+    public long nanosSinceProgressChanged() {
+        ProgressChange last = progressChange;
+        return last == null ? Long.MAX_VALUE : leases.clock().leaseNanoTime() - last.at();
     }
 
     private synchronized ProgressWriter progressWriter() {
         if (progressWriter == null) {
-            new LongJobs(leases.queue).requireProgress();
             progressWriter = leases.node.progressWriters.create(leases.queue, this);
         }
         return progressWriter;

@@ -10,7 +10,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.backend.UpgradeRequired;
 import io.raftqueue.internal.command.CancelMessage;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
@@ -62,22 +61,11 @@ record LongJobs(ReplicatedQueue<?> queue) implements JobReceipts {
     /** An older member would ignore the delay, so no command's level guards it. */
     Settlement postponement(Duration delay) {
         var settlement = new Settlement(Settlement.Kind.RELEASE, Objects.requireNonNull(delay, "delay"), null);
-        if (!delay.isZero()) {
-            require(Feature.DELAYED_RELEASES, "can postpone messages (0.5.0)");
+        QueueBackend backend = queue.node.backend;
+        if (!delay.isZero() && !backend.assumesSupport(Feature.DELAYED_RELEASES)) {
+            throw UpgradeRequired.of("can postpone messages (0.5.0)", backend.describeState());
         }
         return settlement;
-    }
-
-    /** A handler does not wait for its progress, so it would never see the refusal of the command. */
-    void requireProgress() {
-        require(Feature.LONG_JOBS, CommandCodec.HAS_PROGRESS);
-    }
-
-    private void require(Feature feature, String capability) {
-        QueueBackend backend = queue.node.backend;
-        if (!backend.assumesSupport(feature)) {
-            throw UpgradeRequired.of(capability, backend.describeState());
-        }
     }
 
     @Override

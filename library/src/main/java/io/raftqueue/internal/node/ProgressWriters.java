@@ -2,7 +2,11 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.UpgradeRequired;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoreProgress;
@@ -64,8 +68,7 @@ final class ProgressWriters {
         /** Bypasses the handle, because a handler's ack need not wait for its progress. */
         @Override
         public CompletableFuture<?> write(MessageBody value) {
-            var command = new StoreProgress(queue.name(), message.queueUid(), message.deliveryId(), value);
-            return queue.node.backend.submit(command, queue.deadline()).handle((result, failure) -> {
+            return submit(value).handle((result, failure) -> {
                 if (failure == null) {
                     onResult(result);
                 } else if (isWorthRetrying(Causes.unwrap(failure))) {
@@ -73,6 +76,17 @@ final class ProgressWriters {
                 }
                 return true;
             });
+        }
+
+        /** A command that waits for an upgrade would hold up the acks behind it. */
+        private CompletableFuture<Result> submit(MessageBody value) {
+            QueueBackend backend = queue.node.backend;
+            if (!backend.assumesSupport(Feature.LONG_JOBS)) {
+                return CompletableFuture.failedFuture(
+                        UpgradeRequired.of(CommandCodec.HAS_PROGRESS, queue.node.toString()));
+            }
+            var command = new StoreProgress(queue.name(), message.queueUid(), message.deliveryId(), value);
+            return backend.submit(command, queue.deadline());
         }
 
         private void onResult(Result result) {

@@ -89,6 +89,11 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
     }
 
     @Override
+    public boolean isCancelled() {
+        return state == State.CANCELLED || stored.hasCancelledLease();
+    }
+
+    @Override
     public long id() {
         return stored.id();
     }
@@ -171,6 +176,9 @@ final class ReportedOutcome extends AbstractMap<String, Object> implements Messa
         String lastError = lastError();
         if (lastError != null) {
             json.put("lastError", lastError);
+        }
+        if (stored.hasCancelledLease()) {
+            json.put("cancelled", true);
         }
         if (progress != null) {
             add("progress", progress, json);

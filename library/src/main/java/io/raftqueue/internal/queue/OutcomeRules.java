@@ -44,7 +44,7 @@ final class OutcomeRules {
         OutcomeTable outcomes = queue.keptOutcomes();
         TrackedMessage message = queue.tracked.find(id);
         if (outcomes == null) {
-            return message != null && message.progressBody > 0
+            return message != null && (message.progressBody > 0 || message.cancelled)
                     ? withAttempts(queue, message, OutcomeKind.NOT_KEPT)
                     : new StoredOutcome(id, OutcomeKind.NOT_KEPT);
         }
@@ -64,7 +64,8 @@ final class OutcomeRules {
     }
 
     private static StoredOutcome withAttempts(QueueData queue, TrackedMessage message, OutcomeKind kind) {
-        var attempts = new StoredOutcome.Attempts(message.state, message.deliveries, message.progressBody);
+        var attempts =
+                new StoredOutcome.Attempts(message.state, message.deliveries, message.progressBody, message.cancelled);
         return new StoredOutcome(message.id, kind, queue.bodies.secondary.uid(), message.errorBody, null, 0, attempts);
     }
 

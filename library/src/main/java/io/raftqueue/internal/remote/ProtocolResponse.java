@@ -91,7 +91,27 @@ public record ProtocolResponse(
         if (demands != null) {
             return this; // its client knows level 10, even if a proxy has removed the header
         }
-        return (Feature.LONG_JOBS.isIn(clientLevel) ? this : withoutLongJobs()).withRefusalsFor(clientLevel);
+        return (Feature.LONG_JOBS.isIn(clientLevel) ? withCancellationsFor(clientLevel) : withoutLongJobs())
+                .withRefusalsFor(clientLevel);
+    }
+
+    private ProtocolResponse withCancellationsFor(int clientLevel) {
+        if (Feature.VISIBLE_CANCELLATIONS.isIn(clientLevel)
+                || results.stream().noneMatch(Result.LookedUp.class::isInstance)) {
+            return this;
+        }
+        List<@Nullable Result> known = new ArrayList<>(results);
+        for (int i = 0; i < known.size(); i++) {
+            if (known.get(i) instanceof Result.LookedUp found) {
+                known.set(
+                        i,
+                        new Result.LookedUp(found.outcomes().stream()
+                                .map(outcome -> outcome.withCancelledLease(false))
+                                .toList()));
+            }
+        }
+        return new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, queues, known, failures, bodies, messages);
     }
 
     /** Also drops the progress of leased messages from the bodies, because an older client would keep it forever. */

@@ -7,6 +7,11 @@ public final class CancelText {
 
     private CancelText() {}
 
+    /** Whether a name that no message has may have been meant as an id. */
+    public static boolean mayBeId(String name) {
+        return name.matches("[1-9]\\d{0,17}");
+    }
+
     public static String of(String queue, long id, CancelResult result) {
         return "message " + id + " of queue " + queue
                 + switch (result) {

@@ -16,7 +16,6 @@ import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.OutcomeStats;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -289,8 +288,8 @@ public interface InternalNode extends RaftNode {
     /** Moves a message back from the dead-letter queue with another payload. Returns false if it does not wait there. */
     <T> boolean returnEdited(RaftQueue<T> queue, String holder, long id, T payload);
 
-    /** Returns the progress of those of the messages that have one, by id, from a member's local state. */
-    Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids);
+    /** Returns those of the messages that have progress or were cancelled, by id, from a member's local state. */
+    Map<Long, JobState> jobStates(RaftQueue<?> queue, List<Long> ids);
 
     /** Returns the calls for long jobs whose holder has only a receipt. Never blocks. */
     JobReceipts jobs(RaftQueue<?> queue);

@@ -13,7 +13,6 @@ import io.raftqueue.Sends;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -319,8 +318,8 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
-    public Map<Long, EncodedMessage> progress(RaftQueue<?> queue, List<Long> ids) {
-        return inner != null && owns(queue) ? inner.progress(queue, ids) : Map.of();
+    public Map<Long, JobState> jobStates(RaftQueue<?> queue, List<Long> ids) {
+        return inner != null && owns(queue) ? inner.jobStates(queue, ids) : Map.of();
     }
 
     @Override

@@ -156,6 +156,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
+      message.cancelled && h('span', {class: 'tag', title: 'It stays leased until its handler stops'}, 'cancelled'),
       progressText(message) != null && progressView(message.movedTo ?? queue, message),
       message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
       message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
@@ -201,7 +202,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
         admin && state === 'dead' && body.kind !== 'bytes' && h('button', {type: 'button', onclick: () => edit(message)}, 'Edit and requeue…'),
         admin && state === 'delayed' && h('button', {type: 'button', onclick: () => release(message).catch(error => toast(error.message, true))}, 'Make ready'),
         admin && state === 'leased' && h('button', {type: 'button', onclick: () => endLease(message)}, 'End lease…'),
-        mayCancel && state !== 'dead' && (state === 'leased' || !admin) && h('button', {type: 'button', onclick: () => cancel(message)}, 'Cancel job…'),
+        mayCancel && !message.cancelled && state !== 'dead' && (state === 'leased' || !admin) && h('button', {type: 'button', onclick: () => cancel(message)}, 'Cancel job…'),
         admin && state !== 'leased' && h('button', {type: 'button', onclick: () => remove(message)}, 'Delete…')));
   }
 

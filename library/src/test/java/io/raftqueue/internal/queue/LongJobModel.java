@@ -71,7 +71,8 @@ final class LongJobModel {
     static void compare(ModelQueue queue, Message message, StoredOutcome actual, Map<List<Long>, MessageBody> log) {
         boolean keeps = queue.setting(Setting.KEEP_OUTCOMES) > 0;
         OutcomeKind kind = keeps ? OutcomeKind.of(message.state) : OutcomeKind.NOT_KEPT;
-        boolean attempted = message.progress != null || (keeps && kind.isPending() && message.entry > 0);
+        boolean attempted =
+                message.progress != null || message.cancelled || (keeps && kind.isPending() && message.entry > 0);
         long error = keeps || attempted ? message.errorBody : 0;
         assertThat(actual)
                 .isEqualTo(new StoredOutcome(
@@ -82,7 +83,8 @@ final class LongJobModel {
                         null,
                         0,
                         attempted
-                                ? new StoredOutcome.Attempts(message.state, message.deliveries, message.progressBody)
+                                ? new StoredOutcome.Attempts(
+                                        message.state, message.deliveries, message.progressBody, message.cancelled)
                                 : null));
         assertThat(log.get(List.of(queue.secondaryUid, message.progressBody))).isEqualTo(message.progress);
     }

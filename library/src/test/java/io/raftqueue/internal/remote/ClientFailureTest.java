@@ -11,7 +11,10 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.OutcomeKind;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.remote.ClientFailure.Kind;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -83,6 +86,18 @@ class ClientFailureTest {
         var full = response(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, tenant), Map.of());
         assertThat(full.forClient(level).results())
                 .containsExactly(new Result.Refused(Result.Refusal.QUEUE_FULL, 1, seen));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, false", "11, true"})
+    void onlyANewClientLearnsThatALeasedMessageWasCancelled(int level, boolean seen) {
+        var leased = new StoredOutcome(
+                7, OutcomeKind.LEASED, 6, 0, null, 0, new StoredOutcome.Attempts(StoredState.LEASED, 1, 9, true));
+        List<Result> results = response(new Result.LookedUp(List.of(leased)), Map.of())
+                .forClient(level)
+                .results();
+
+        assertThat(results).containsExactly(new Result.LookedUp(List.of(leased.withCancelledLease(seen))));
     }
 
     static Stream<Arguments> failures() {

@@ -176,6 +176,22 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
         exiting(7, "outcome", name, "1");
     }
 
+    @Test
+    void aCancelledLeaseIsShownAndANumberIsTakenForAnId() throws InterruptedException {
+        keepOutcomes(false);
+        queue.send("export");
+        var unused = queue.lease();
+
+        assertThat(exiting(3, "cancel", name, "1").err()).contains("queue cancel " + name + " --id=1");
+        assertThat(exiting(3, "cancel", name, "a1").err()).doesNotContain("--id");
+        exiting(0, "cancel", name, "--id=1");
+
+        assertThat(exiting(4, "outcome", name, "1", "--json=false").toString())
+                .contains("is still leased, but was cancelled");
+        assertThat(exiting(0, "peek", name, "--state=leased", "--json=false").out())
+                .contains("cancelled");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @DisabledOnOs(OS.WINDOWS)

@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ErrorPattern;
@@ -18,12 +19,14 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -109,12 +112,29 @@ public final class QueueDiagnostics {
         }
     }
 
+    /**
+     * What is known about a message that holds up its group.
+     *
+     * @param since when it was first seen, or its progress last changed
+     * @param progress a hash of its progress, or null if it has none
+     * @param advanced whether its progress has changed since it was first seen
+     */
+    private record Blocking(long since, @Nullable Integer progress, boolean advanced) {
+        static Blocking observe(@Nullable Blocking before, @Nullable JobState job, long now) {
+            EncodedMessage value = job == null ? null : job.progress();
+            Integer progress = value == null ? null : Arrays.hashCode(value.payload());
+            return before != null && Objects.equals(before.progress, progress)
+                    ? before
+                    : new Blocking(now, progress, before != null);
+        }
+    }
+
     /** The history of one queue. Except for the volatile fields, only the running round uses it. */
     private static final class Observed {
         final Deque<Counters> window = new ArrayDeque<>();
 
-        /** When each of the current blockers was first seen. */
-        Map<Long, Long> blockingSince = Map.of();
+        /** The current blockers, by id. */
+        Map<Long, Blocking> blockers = Map.of();
 
         long examinedNanos;
 
@@ -287,19 +307,21 @@ public final class QueueDiagnostics {
 
     /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */
     private Diagnosis.@Nullable Blocker findBlocker(QueueStats queue, Observed known, long now) {
-        Map<Long, Long> since = new LinkedHashMap<>();
+        Map<Long, Blocking> blockers = new LinkedHashMap<>();
         if (queue.blocked() > 0) {
-            sample(queue, Set.of(MessageState.READY), 0, SAMPLE_MESSAGES).stream()
+            List<Long> ids = sample(queue, Set.of(MessageState.READY), 0, SAMPLE_MESSAGES).stream()
                     .map(Sampled::blockedBy)
                     .filter(id -> id != 0)
                     .distinct()
                     .limit(MAX_BLOCKERS)
-                    .forEach(id -> since.put(id, known.blockingSince.getOrDefault(id, now)));
+                    .toList();
+            Map<Long, JobState> jobs = node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), ids);
+            ids.forEach(id -> blockers.put(id, Blocking.observe(known.blockers.get(id), jobs.get(id), now)));
         }
-        known.blockingSince = since;
-        for (var blocker : since.entrySet()) {
+        known.blockers = blockers;
+        for (var blocker : blockers.entrySet()) {
             for (Sampled message : sample(queue, Set.of(MessageState.values()), blocker.getKey(), 1)) {
-                String cause = cause(message, Duration.ofNanos(now - blocker.getValue()));
+                String cause = cause(message, blocker.getValue(), now);
                 if (message.id() == blocker.getKey() && message.state() != MessageState.DEAD && cause != null) {
                     return new Diagnosis.Blocker(String.valueOf(message.group()), message.id(), message.state(), cause);
                 }
@@ -308,15 +330,19 @@ public final class QueueDiagnostics {
         return null;
     }
 
-    private static @Nullable String cause(Sampled blocker, Duration blocking) {
+    private static @Nullable String cause(Sampled blocker, Blocking blocking, long now) {
         boolean leased = blocker.state() == MessageState.LEASED;
         Instant until = blocker.until();
-        if (blocker.error() != null) {
+        boolean slow = now - blocking.since() > WINDOW.toNanos();
+        if (leased && blocking.advanced() && !slow) {
+            return null; // whatever has happened to its earlier deliveries
+        } else if (blocker.error() != null) {
             return ErrorPattern.summary(blocker.error());
         } else if (blocker.hasFailed()) {
             return "it failed without an error, or its lease expired";
-        } else if (leased && blocking.compareTo(WINDOW) > 0) {
-            return (blocker.holder() == null ? "a consumer" : blocker.holder()) + " has held it for over a minute";
+        } else if (leased && slow) {
+            return (blocker.holder() == null ? "a consumer" : blocker.holder()) + " has held it for over a minute"
+                    + (blocking.progress() == null ? "" : " without new progress");
         } else if (!leased && until != null && until.isAfter(Instant.now().plus(WINDOW))) {
             return "it is delayed until " + until.truncatedTo(ChronoUnit.MINUTES);
         }

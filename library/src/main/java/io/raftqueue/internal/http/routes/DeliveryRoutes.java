@@ -25,6 +25,7 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.SizeLimit;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
@@ -305,17 +306,18 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
     /** Returns the response for browsed messages. */
     static Response browseResponse(
             List<MessageStatus<EncodedMessage>> messages,
-            Map<Long, EncodedMessage> progress,
+            Map<Long, JobState> jobs,
             PayloadMode mode,
             ResponseMemory memory) {
         return MessageJson.list(
                 messages.stream().map(item -> item.message().payload()).toList(),
                 mode,
-                index -> status(messages.get(index), progress, mode),
+                index -> status(messages.get(index), jobs, mode),
                 memory::take);
     }
 
-    static String status(MessageStatus<?> message, Map<Long, EncodedMessage> progress, PayloadMode mode) {
+    static String status(MessageStatus<?> message, Map<Long, JobState> jobs, PayloadMode mode) {
+        JobState job = jobs.getOrDefault(message.message().id(), JobState.NONE);
         return ",\"state\":\"" + name(message.state()) + "\""
                 + (message.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + message.deliveryCount())
                 + field("member", message.heldBy())
@@ -328,7 +330,12 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
                 + field(
                         "diedAt",
                         message.diedAt() == null ? null : message.diedAt().toString())
-                + MessageJson.progressField(progress.get(message.message().id()), mode);
+                + cancelledField(job.cancelled() && message.state() == MessageState.LEASED)
+                + MessageJson.progressField(job.progress(), mode);
+    }
+
+    static String cancelledField(boolean cancelled) {
+        return cancelled ? ",\"cancelled\":true" : "";
     }
 
     static String field(String name, @Nullable String value) {

@@ -86,6 +86,7 @@ record OutcomeRoutes(InternalNode node, QueueRoutes queues) {
                 + DeliveryRoutes.field("movedId", outcome.movedId() == 0 ? null : Long.toString(outcome.movedId())));
         out.write((outcome.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + outcome.deliveryCount())
                 + DeliveryRoutes.field("lastError", outcome.lastError())
+                + DeliveryRoutes.cancelledField(outcome.isPending() && outcome.isCancelled())
                 + MessageJson.progressField(outcome.progress(PayloadCodec.raw()), mode));
         EncodedMessage result = outcome.result(PayloadCodec.raw());
         if (result != null) {

@@ -185,7 +185,7 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
             }
             List<Long> ids = messages.stream().map(each -> each.message().id()).toList();
             Response response =
-                    DeliveryRoutes.browseResponse(messages, node.progress(timed, ids), mode, call.responseMemory());
+                    DeliveryRoutes.browseResponse(messages, node.jobStates(timed, ids), mode, call.responseMemory());
             call.responseMemory().shrinkTo(response.length());
             List<MessageStatus<EncodedMessage>> next = messages.isEmpty()
                     ? List.of()

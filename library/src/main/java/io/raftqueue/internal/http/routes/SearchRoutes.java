@@ -20,6 +20,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.JobState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,11 +105,11 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
 
     private void write(
             ResponseBuffer out, RaftQueue<?> queue, MessageStatus<EncodedMessage> message, PayloadMode mode) {
-        Map<Long, EncodedMessage> progress = message.state() == MessageState.DEAD
+        Map<Long, JobState> jobs = message.state() == MessageState.DEAD
                 ? Map.of()
-                : node.progress(queue, List.of(message.message().id()));
+                : node.jobStates(queue, List.of(message.message().id()));
         out.write('{');
-        MessageJson.append(out, message.message().payload(), mode, DeliveryRoutes.status(message, progress, mode));
+        MessageJson.append(out, message.message().payload(), mode, DeliveryRoutes.status(message, jobs, mode));
     }
 
     private static Response finish(ResponseBuffer out, String end) {

@@ -390,13 +390,16 @@ final class HandlingWorker<T> implements Worker {
         }
         var stack = new TimeoutException("the stack of thread " + context.thread.getName());
         stack.setStackTrace(context.thread.getStackTrace());
+        boolean advancing = invocation.messages.stream()
+                .anyMatch(each -> each.nanosSinceProgressChanged() < Calls.nanos(options.maxRun()) / 2);
         LOG.warn(
-                "{} is still being handled after {} (maxRun): {}",
+                "{} is still being handled after {} (maxRun): {}{}",
                 Invocation.describe(invocation.messages),
                 TimeText.of(options.maxRun()),
                 options.interruptAtMaxRun()
                         ? "its handler is interrupted"
                         : "its lease is no longer extended, so another worker may receive it",
+                advancing ? "; its progress was still advancing: raise maxRun if such a job needs longer" : "",
                 stack);
         if (options.interruptAtMaxRun()) {
             interrupt(task, invocation);

@@ -54,6 +54,11 @@ public interface HeldMessage {
     /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
     boolean hasEnded();
 
+    /** Whether an extension or a write of progress has found that its message was cancelled. */
+    default boolean isCancelled() {
+        return false;
+    }
+
     /** Whether something may be waiting for its ack: the next message of its group, or a sender to a bounded queue. */
     boolean isAckUrgent();
 

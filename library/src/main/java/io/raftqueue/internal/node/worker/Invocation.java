@@ -107,6 +107,16 @@ final class Invocation<M extends HeldMessage> {
         return false;
     }
 
+    /** Returns whether one of its messages is known to be cancelled, so that no handler may start it. */
+    boolean hasCancelledMessage() {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).isCancelled()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Returns whether it has a later message in the run of one of these, which are keyed by their run's end. */
     boolean continuesAny(Map<Long, M> earlier) {
         for (M message : messages) {

@@ -21,6 +21,9 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
      */
     record Attempt<T>(Settlement settlement, CompletableFuture<List<LeasedDelivery<T>>> done) {}
 
+    @Override
+    boolean isCancelled();
+
     /** Runs a handler of only this message, and the report of its failure, in the trace of the message. */
     <R> R handleInTrace(Supplier<R> handler);
 
@@ -42,6 +45,9 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
 
     /** Records that its handler has succeeded after {@code maxRun}, so that the worker's ack also ends a later delivery. */
     void onLateSuccess();
+
+    /** How long ago its handler last reported a new value as {@link #progress}, or {@code Long.MAX_VALUE} if never. */
+    long nanosSinceProgressChanged();
 
     /** Whether a handler has thrown only because {@link #progress} or a shutdown told it to stop, which is no failure. */
     boolean isStoppedBy(Throwable failure);

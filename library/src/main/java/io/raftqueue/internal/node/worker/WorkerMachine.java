@@ -668,11 +668,12 @@ final class WorkerMachine<M extends HeldMessage> {
         return false;
     }
 
-    /** Returns the first invocation, after releasing those behind a stale message of their run, or beyond a tenant's share. */
+    /** Returns the first invocation, after releasing those that are out of turn, cancelled, or beyond a tenant's share. */
     private @Nullable Invocation<M> firstIntact(long now) {
         for (Invocation<M> first = tenants.next(concurrency); first != null; first = tenants.next(concurrency)) {
-            Predicate<Invocation<M>> unfit =
-                    first.hasStaleMessageOfRun() ? first::equals : tenants.surplus(first, concurrency);
+            Predicate<Invocation<M>> unfit = first.hasStaleMessageOfRun() || first.hasCancelledMessage()
+                    ? first::equals
+                    : tenants.surplus(first, concurrency);
             if (unfit == null) {
                 return first;
             }

@@ -14,10 +14,13 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.spi.InternalNode;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,6 +83,34 @@ class QueueDiagnosticsTest {
         assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
                 .containsExactly(
                         "orders is held back by " + setting + "=" + value + " for tenant acme: 1 message waiting");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJobIsStuckOnlyAMinuteAfterItsLastChangeOfProgress(boolean failedBefore) throws InterruptedException {
+        RaftQueue<String> exports = node.queue("exports", String.class);
+        exports.changeSettings(Map.of("lease", "1h"));
+        exports.sendAll(
+                List.of("January", "February"), payload -> SendOptions.none().group("acme"));
+        if (failedBefore) {
+            exports.lease().nack(Duration.ZERO, "no disk");
+        }
+        String receipt = exports.lease().receipt();
+        var now = new AtomicLong();
+        var diagnostics = new QueueDiagnostics(node, now::get);
+        List<Boolean> stuck = new ArrayList<>();
+
+        for (String page : List.of("1", "2", "3", "3", "3", "4")) {
+            var value = new EncodedMessage(
+                    0, page.getBytes(StandardCharsets.UTF_8), "application/json", Map.of(), Instant.EPOCH, null);
+            node.jobs(exports).storeProgress(receipt, value).join();
+            diagnostics.examine();
+            stuck.add(diagnostics.of(node.queueStats("exports")).blocker() != null);
+            now.addAndGet(Duration.ofSeconds(40).toNanos());
+        }
+
+        // The first value that is seen may be the checkpoint of the failed delivery.
+        assertThat(stuck).containsExactly(failedBefore, false, false, false, true, false);
     }
 
     private RaftQueue<String> withTenantLimit(String setting, String value) {

@@ -34,6 +34,7 @@ final class ScriptedWorker {
         boolean settled;
         boolean returned;
         boolean ended;
+        boolean cancelled;
         boolean deferrable = true;
 
         private Message(long id, long leaseDeadline) {
@@ -104,6 +105,11 @@ final class ScriptedWorker {
         @Override
         public boolean hasEnded() {
             return ended;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return cancelled;
         }
 
         @Override

@@ -277,6 +277,30 @@ class WorkerSettlementsTest {
     }
 
     @Test
+    void aMessageThatIsKnownToBeCancelledIsReleasedInsteadOfStarted() {
+        List<Message> messages = worker.messages(1, 3);
+        worker.receive(messages);
+        Task<Message> task = worker.startTask();
+        messages.get(1).cancelled = true;
+
+        worker.succeed(task);
+
+        assertThat(handled(task)).containsExactly(3L);
+        assertThat(worker.actions()).contains("release 2");
+    }
+
+    @Test
+    void aBatchWithACancelledMessageIsReleasedWithTheRestOfItsRun() {
+        var batches = new ScriptedWorker(WorkerOptions.of(1).prefetch(4), 2);
+        List<Message> messages = batches.group(1, 4);
+        batches.receive(messages);
+        messages.get(1).cancelled = true;
+
+        assertThat(handled(batches.startTask())).isEmpty();
+        assertThat(batches.actions()).contains("release 1 2 3 4");
+    }
+
+    @Test
     void closingReleasesWhatHasNotStartedAndStartsNoQueuedTask() {
         worker.receive(worker.messages(1, 2));
 

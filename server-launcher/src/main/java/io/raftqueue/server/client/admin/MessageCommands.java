@@ -257,7 +257,10 @@ public final class MessageCommands {
                             + " has this name, but is leased and was left alone"
                     : "";
             if (!result.path("cancelled").asBoolean()) {
-                throw CommandFailure.notFound("no message named " + name + " is waiting in " + queue + leased);
+                String byId = leased.isEmpty() && CancelText.mayBeId(name)
+                        ? "; if that is its id, run \"queue cancel " + queue + " --id=" + name + "\""
+                        : "";
+                throw CommandFailure.notFound("no message named " + name + " is waiting in " + queue + leased + byId);
             }
             Output out = server.output();
             out.printResult(

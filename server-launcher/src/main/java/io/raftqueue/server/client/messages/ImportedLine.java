@@ -97,6 +97,9 @@ record ImportedLine(
             "holder",
             "blockedBy",
             "diedAt",
+            "cancelled",
+            "progress",
+            "progressBase64",
             "deadLetterQueue");
 
     /**

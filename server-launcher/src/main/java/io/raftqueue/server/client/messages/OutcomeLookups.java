@@ -61,6 +61,7 @@ record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
             return text("id").isEmpty()
                     ? "no message was sent with this key, or the queue has forgotten it"
                     : "message " + text("id") + " is " + (exitCode() == PENDING ? "still " : "") + text("state") + moved
+                            + (fields.containsKey("cancelled") ? ", but was cancelled" : "")
                             + (text("error").isEmpty() ? "" : ": " + Output.escapeControls(text("error"))) + attempts();
         }
 

@@ -296,7 +296,7 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
                     : List.of(
                             message.id(),
                             message.ago("sentAt"),
-                            message.text("state"),
+                            message.state(),
                             deliveries,
                             Output.orDash(message.text("priority")),
                             Output.orDash(Output.cell(message.text("name"), NAME_WIDTH)),

@@ -89,6 +89,11 @@ record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
         return text("id");
     }
 
+    /** Returns its state for a table. */
+    String state() {
+        return fields.path("cancelled").asBoolean() ? text("state") + ", cancelled" : text("state");
+    }
+
     /** Returns an empty string if it has none. */
     String progress() {
         JsonNode value = fields.path("progress");

@@ -159,7 +159,7 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
         return List.of(
                 message.id(),
                 message.ago("sentAt"),
-                message.text("state"),
+                message.state(),
                 Output.orDash(Output.escapeControls(message.text("key"))),
                 Output.orDash(Output.escapeControls(message.text("group"))),
                 message.displayText(false));

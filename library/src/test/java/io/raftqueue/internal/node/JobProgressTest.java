@@ -1,0 +1,81 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SettingKey;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.time.ManualClock;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Progress during an upgrade, and at {@code maxRun}. */
+@Timeout(60)
+class JobProgressTest {
+    private final ManualClock clock = new ManualClock();
+    private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000);
+    private final RaftQueue<String> queue = fixture.queue();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    void progressThatAnOlderMemberCannotStoreIsLoggedAndWrittenAfterItsUpgrade() throws Exception {
+        fixture.replica.formatLevel(CommandCodec.LEVEL_9);
+        long id = queue.send("export");
+        Delivery<String> job = queue.lease();
+
+        try (var log = new LoggedLines(ProgressWriters.class)) {
+            job.progress(1);
+            assertThat(log.drain()).singleElement().asString().contains("WARN", "has progress (0.6.0)");
+        }
+        fixture.replica.formatLevel(CommandCodec.LEVEL);
+        clock.advance(Duration.ofSeconds(1));
+
+        await().untilAsserted(
+                        () -> assertThat(queue.progress(id, Integer.class)).isEqualTo(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theWarningAtMaxRunSaysToRaiseItIfTheProgressWasAdvancing(boolean advancing) throws Exception {
+        queue.set(SettingKey.LEASE.to(Duration.ofHours(1)));
+        queue.send("export");
+        var reported = new Semaphore(0);
+        var proceed = new Semaphore(0);
+        queue.subscribe(WorkerOptions.of(1).maxRun(Duration.ofSeconds(10)), job -> {
+            for (int page : new int[] {1, advancing ? 2 : 1}) {
+                job.progress(page);
+                reported.release();
+                proceed.acquire();
+            }
+        });
+        reported.acquire();
+        clock.advance(Duration.ofSeconds(8));
+        proceed.release();
+        reported.acquire();
+
+        try (var log = new LoggedLines("io.raftqueue.internal.node.worker.HandlingWorker")) {
+            clock.advance(Duration.ofSeconds(3));
+            fixture.node.onTimeSkipped();
+            String warning =
+                    await().until(log::drain, lines -> !lines.isEmpty()).get(0);
+            assertThat(warning).contains("is still being handled after 10s (maxRun)");
+            assertThat(warning.contains("raise maxRun")).isEqualTo(advancing);
+        } finally {
+            proceed.release();
+        }
+    }
+}
