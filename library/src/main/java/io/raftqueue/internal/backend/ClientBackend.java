@@ -37,6 +37,9 @@ public interface ClientBackend extends QueueBackend {
     CompletableFuture<Result> leaseOnArrival(
             Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late);
 
+    /** Ends all waits of {@link #leaseOnArrival} and {@link #watchQueue} soon, with whatever they have leased. Never blocks. */
+    void endWaits();
+
     /** Whether a round trip takes at least {@link #DISTANT_NANOS}. */
     boolean isDistant();
 

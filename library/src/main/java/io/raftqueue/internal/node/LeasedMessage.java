@@ -310,14 +310,21 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     void onSettled(Settlement settlement, boolean stale, long submittedAt) {
         boolean extended = settlement.kind() == Settlement.Kind.EXTEND;
         if (stale || !extended) {
-            ended = true;
+            end();
         } else if (settlement.time() != null) {
             onExtended(submittedAt + settlement.time().toNanos());
         }
     }
 
+    /** Records the response to a settlement, after which no worker holds the message. */
+    private void end() {
+        ended = true;
+        leases.node.consumers.unsettled.release(fetched);
+    }
+
     /** Records an extension, which never shortens the lease. */
     void onExtended(long deadline) {
+        leases.node.consumers.unsettled.onExtended(fetched);
         if (deadline - leaseDeadline > 0) {
             leaseDeadline = deadline;
         }
@@ -445,7 +452,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         return Calls.await(
                 leases.ack(fetched.queueUid(), deliveryId(), result, sends).thenApply(ids -> {
                     settled = true; // only on success: if a queue is full, the lease continues
-                    ended = true;
+                    end();
                     return ids;
                 }));
     }

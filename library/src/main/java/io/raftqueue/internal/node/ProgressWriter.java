@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.node.async.Calls;
 import java.util.concurrent.CompletableFuture;
@@ -64,8 +65,7 @@ final class ProgressWriter {
         }
     }
 
-    @GuardedBy("this")
-    private void writeNext() {
+    private synchronized void writeNext() {
         MessageBody value = unconfirmed;
         if (value == null || !target.isOpen()) {
             target.setActive(false);
@@ -90,7 +90,7 @@ final class ProgressWriter {
 
     private synchronized void onWaitEnded() {
         if (--waits == 0) {
-            writeNext();
+            ThreadOrder.IGNORES.during(this::writeNext);
         }
     }
 }

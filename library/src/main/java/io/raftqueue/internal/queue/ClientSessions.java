@@ -46,8 +46,11 @@ final class ClientSessions {
         private boolean evicted;
     }
 
-    /** In access order, least recently used first. */
-    private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
+    /** Least recently used first. That order is replicated, so only {@link #use} may change it, and no read. */
+    private final Map<Long, Session> sessions = new LinkedHashMap<>();
+
+    /** The last of {@link #sessions}, or null if it is unknown. */
+    private @Nullable Session mostRecent;
 
     private int weight;
 
@@ -55,10 +58,27 @@ final class ClientSessions {
         return (long) SESSION_BYTES * sessions.size() + (long) BYTES_PER_WEIGHT * weight;
     }
 
+    /** Whether a command of this request, or of a later one, has been applied. */
+    boolean hasApplied(long session, long request) {
+        Session found = sessions.get(session);
+        return found != null && found.request >= request;
+    }
+
+    /** Returns a session, and makes it the most recently used. */
+    private @Nullable Session use(long number) {
+        Session session = sessions.get(number);
+        if (session != null && session != mostRecent) {
+            sessions.remove(number);
+            sessions.put(number, session);
+            mostRecent = session;
+        }
+        return session;
+    }
+
     /** Returns the command's original result or a rejection, or null if the command should be applied now. */
     @Nullable
     Result previousResult(ClientCommand command) {
-        Session session = sessions.get(command.session());
+        Session session = use(command.session());
         if (session == null) {
             return command.request() == 1 ? null : new Result.Refused(Result.Refusal.NO_SUCH_SESSION);
         } else if (command.request() < session.request) {
@@ -77,11 +97,12 @@ final class ClientSessions {
 
     /** Caches the result of a command that was just applied. */
     void recordResult(ClientCommand command, Result result) {
-        Session session = sessions.get(command.session());
+        Session session = use(command.session());
         if (session == null) {
             evictOldestSessions();
             session = new Session();
             sessions.put(command.session(), session);
+            mostRecent = session;
         }
         if (session.request != command.request()) {
             clearResults(session);

@@ -376,6 +376,11 @@ public final class QueueState {
         return found == null ? List.of() : found.select(selection);
     }
 
+    /** Whether a command of a client's request, or of a later one in its session, has been applied. */
+    public boolean hasApplied(long session, long request) {
+        return queues.clients.hasApplied(session, request);
+    }
+
     /** Returns up to {@code limit} tenants of a queue, the largest first. */
     public List<TenantStats> tenants(String queue, int limit) {
         QueueData found = queues.find(queue);

@@ -77,6 +77,9 @@ public interface ClusterMember {
      */
     CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups);
 
+    /** Returns whether this member has applied a command of a client's request, or of a later one. Needs no leader. */
+    CompletableFuture<Boolean> hasApplied(long session, long request);
+
     /** Returns the record of the messages that remote clients took, or null if this member keeps none. */
     default @Nullable TakeLedger takeLedger() {
         return null;

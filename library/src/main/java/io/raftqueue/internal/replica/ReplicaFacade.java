@@ -185,6 +185,10 @@ public final class ReplicaFacade {
         return lookups.stream().map(core.state()::outcome).toList();
     }
 
+    public boolean hasApplied(long session, long request) {
+        return core.state().hasApplied(session, request);
+    }
+
     public void awaitOutcomes(List<OutcomeLookup> lookups, CompletableFuture<List<StoredOutcome>> caller) {
         core.stateWatcher.outcomes.add(lookups, caller, core.state());
     }

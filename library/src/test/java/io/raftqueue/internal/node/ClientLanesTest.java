@@ -11,6 +11,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.backend.QueueBackend;
@@ -18,6 +19,8 @@ import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.StubServer;
@@ -30,10 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,6 +48,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Independent calls of a client do not wait for each other, and dependent ones stay in order. */
 @Timeout(60)
@@ -112,6 +120,77 @@ class ClientLanesTest {
 
         assertThat(onAnotherThread(() -> orders.send("small"))).isEqualTo(1);
         assertThat(large).isNotDone();
+    }
+
+    /** The thread submits the next lease of one worker, and then runs a handler of the other. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void workerPassesTheLargeMessagesOfAnotherOnTheSameThread(boolean handlersSend) throws Exception {
+        String huge = LARGE.repeat(2);
+        fixture.queue("bulk", PayloadCodec.string()).sendAll(List.of(huge, huge));
+        var largeResponses = new AtomicInteger();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (response.length > LARGE_BYTES && largeResponses.incrementAndGet() > 1) {
+                largeArrived.complete(null);
+                largeMayPass.join();
+            }
+            return response;
+        };
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        try {
+            WorkerOptions options = WorkerOptions.of(1).executor(thread);
+            bulk.subscribe(options, delivery -> {
+                if (handlersSend) {
+                    var unused =
+                            client.queue("thumbnails", PayloadCodec.string()).sendAsync("small");
+                }
+            });
+            largeArrived.join();
+            var handled = new Semaphore(0);
+            orders.subscribe(options, delivery -> {
+                if (handlersSend) {
+                    client.queue("mails", PayloadCodec.string()).send("shipped");
+                }
+                handled.release();
+            });
+            fixture.queue().sendAll(List.of("a", "b", "c"));
+
+            assertThat(handled.tryAcquire(3, 20, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            largeMayPass.complete(null);
+            thread.shutdown();
+        }
+    }
+
+    @Test
+    void waitsForOutcomesShareAFewConnections() throws InterruptedException {
+        var connections = ConcurrentHashMap.<Integer>newKeySet();
+        var awaited = ConcurrentHashMap.<Long>newKeySet();
+        balancer.rule = (connection, request) -> {
+            connections.add(connection);
+            if (ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.GetOutcomes get
+                    && get.waitMillis() > 0) {
+                get.lookups().forEach(lookup -> awaited.add(lookup.id()));
+            }
+            return forward(connection, request);
+        };
+        fixture.queue().changeSettings(Map.of("keepOutcomes", "1h"));
+        try (RaftQueueClient own = WritePath.CALLER.connect(Clock.SYSTEM, balancer.address())) {
+            RaftQueue<String> jobs = own.queue("orders", PayloadCodec.string());
+            List<CompletableFuture<?>> outcomes = new ArrayList<>();
+            for (int i = 0; i < 20; i++) {
+                long id = fixture.queue().send("job");
+                outcomes.add(jobs.outcomeAsync(id, Duration.ofMinutes(5)));
+                await().pollInterval(Duration.ofMillis(1)).until(() -> awaited.contains(id));
+            }
+            assertThat(connections).hasSizeLessThan(14);
+
+            for (int i = 0; i < outcomes.size(); i++) {
+                fixture.queue().lease().ack();
+            }
+            outcomes.forEach(CompletableFuture::join);
+        }
     }
 
     @Test

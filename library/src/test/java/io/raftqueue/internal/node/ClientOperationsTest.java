@@ -222,8 +222,8 @@ class ClientOperationsTest {
                 waits.add(scene.queue.outcomeByKeyAsync("key", ClientScene.LONG));
                 shared.awaitLongPolls(waits.size());
             }
-            waits.add(scene.queue.outcomeAsync(ClientScene.DONE, ClientScene.LONG));
-            clock.awaitDeadlineIn(Duration.ofMillis(10));
+            waits.add(scene.queue.outcomeAsync(ClientScene.DONE, Duration.ofMinutes(7)));
+            clock.awaitDeadlineIn(Duration.ofMinutes(7));
 
             shared.serve(shared.replacement);
             assertThat(scene.queue.size()).isEqualTo(1);

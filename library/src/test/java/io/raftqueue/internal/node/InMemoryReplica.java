@@ -409,6 +409,15 @@ public class InMemoryReplica implements Replica {
     }
 
     @Override
+    public CompletableFuture<Boolean> hasApplied(long session, long request) {
+        return CompletableFuture.supplyAsync(() -> isApplied(session, request), engine);
+    }
+
+    protected boolean isApplied(long session, long request) {
+        return state.hasApplied(session, request);
+    }
+
+    @Override
     public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
         var caller = new CompletableFuture<List<StoredOutcome>>();
         engine.execute(() -> {

@@ -198,6 +198,11 @@ public final class NodeReplicas implements AutoCloseable {
         }
 
         @Override
+        public CompletableFuture<Boolean> hasApplied(long session, long request) {
+            return call(caller -> caller.complete(member.core.state().hasApplied(session, request)));
+        }
+
+        @Override
         public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
             return call(caller -> member.core.stateWatcher.outcomes.add(lookups, caller, member.core.state()));
         }

@@ -84,9 +84,11 @@ final class FetchCommands {
      *
      * @param available the number of messages known to this member; older members cannot limit the size of any others
      * @param availableBytes the total size of the queue's messages known to this member
+     * @param large whether the messages are expected to be large
      * @return false if there is no memory; {@code callers} is notified when some is released
      */
-    boolean submit(Fetch fetch, int wanted, long available, long availableBytes, WaitingCallers callers) {
+    boolean submit(
+            Fetch fetch, int wanted, long available, long availableBytes, boolean large, WaitingCallers callers) {
         boolean bounded = mode.leases() || consumers.backend.formatLevel() >= boundedLevel;
         HeaderSizes headers = consumers.backend.headerSizes();
         int requested = headers.limit(queue, bounded ? wanted : (int) Math.min(wanted, available), mode.leases());
@@ -95,7 +97,7 @@ final class FetchCommands {
                 ? MAX_BYTES
                 : Math.min(MAX_BYTES, availableBytes + margin(requested));
         long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
-        long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, callers);
+        long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, large && mode.forWorker(), callers);
         if (bytes == 0) {
             return false;
         }
@@ -116,6 +118,16 @@ final class FetchCommands {
     private long margin(int messages) {
         ReplicatedQueueStats stats = consumers.backend.cachedQueueStats(queue);
         return stats != null && stats.deliveries().headTracked() ? messages * MAX_OVERESTIMATE_BYTES : 0;
+    }
+
+    /**
+     * Called when a fetch that waited has returned large messages. No memory is reserved for the others that wait, and so they
+     * end if it is short. Their callers then wait for a signal, and reserve memory before they fetch.
+     */
+    void limitWaiting() {
+        if (consumers.memory.isExhausted()) {
+            Objects.requireNonNull(consumers.client).endWaits();
+        }
     }
 
     /**

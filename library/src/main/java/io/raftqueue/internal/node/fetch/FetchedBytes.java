@@ -11,10 +11,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the memory that a node uses for fetched messages that have not yet reached their callers. Memory is reserved
  * before each fetch, so slow callers cause backpressure and the messages stay in their queue.
+ *
+ * <p>The {@link UnsettledMessages} of workers count too, but only against a worker's fetch of large messages. So neither small
+ * messages nor a handler's own {@code poll} wait for a handler.
  */
 public final class FetchedBytes {
-    /** A wait queue that was denied this many bytes. */
-    private record Denied(WaitingCallers callers, long bytes, long sequence) {}
+    /** A message is large from this payload size on. */
+    static final int LARGE_BYTES = 64 << 10;
+
+    /** A wait queue that was denied this many bytes, for large messages or for small ones. */
+    private record Denied(WaitingCallers callers, long bytes, boolean large, long sequence) {}
 
     private final WakeLoop wakeLoop = new WakeLoop(this::wakeWhileMemoryIsFree);
     private final long limit;
@@ -24,14 +30,18 @@ public final class FetchedBytes {
     private final Map<WaitingCallers, Denied> waiters = new LinkedHashMap<>();
 
     @GuardedBy("this")
-    private final TreeSet<Denied> smallestFirst =
-            new TreeSet<>(Comparator.comparingLong(Denied::bytes).thenComparingLong(Denied::sequence));
+    private final TreeSet<Denied> smallestFirst = new TreeSet<>(
+            Comparator.comparing(Denied::large).thenComparingLong(Denied::bytes).thenComparingLong(Denied::sequence));
 
     @GuardedBy("this")
     private long denials;
 
     @GuardedBy("this")
     private long used;
+
+    /** The bytes of the {@link UnsettledMessages}. */
+    @GuardedBy("this")
+    private long held;
 
     public FetchedBytes(long limit, HeapShare heap) {
         this.limit = limit;
@@ -42,11 +52,12 @@ public final class FetchedBytes {
      * Reserves between {@code min} and {@code max} bytes, leaving half of the free memory to others if possible. If
      * nothing is in use, {@code min} is always granted.
      *
+     * @param large whether a worker expects large messages from the fetch
      * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
-    synchronized long reserve(long min, long max, WaitingCallers callers) {
-        if (!fits(min)) {
-            var denied = new Denied(callers, min, ++denials);
+    synchronized long reserve(long min, long max, boolean large, WaitingCallers callers) {
+        if (!fits(min, large)) {
+            var denied = new Denied(callers, min, large, ++denials);
             Denied earlier = waiters.put(callers, denied);
             if (earlier != null) {
                 smallestFirst.remove(earlier);
@@ -54,29 +65,42 @@ public final class FetchedBytes {
             smallestFirst.add(denied);
             return 0;
         }
-        long reserved = Math.min(max, Math.max(min, free() / 2));
+        long reserved = Math.min(max, Math.max(min, free(large) / 2));
         used += reserved;
         heap.add(reserved);
         return reserved;
     }
 
     @GuardedBy("this")
-    private long free() {
-        return Math.min(limit - used, heap.budget().free());
+    private long free(boolean large) {
+        return Math.min(limit - used - (large ? held : 0), heap.budget().free());
     }
 
     @GuardedBy("this")
-    private boolean fits(long bytes) {
-        return used <= 0 || free() >= bytes;
+    private boolean fits(long bytes, boolean large) {
+        return used + (large ? held : 0) <= 0 || free(large) >= bytes;
     }
 
     /** Whether so much is free that a fetch may also reserve memory for messages that are not known to exist. */
     synchronized boolean isPlentiful() {
-        return used <= free();
+        return used + held <= free(true);
     }
 
     synchronized boolean isExhausted() {
-        return used >= limit;
+        return used + held >= limit;
+    }
+
+    /** Counts a message that a worker has received. */
+    synchronized void hold(long bytes) {
+        held += bytes;
+    }
+
+    /** Ends a {@link #hold}. Like {@link #release}, it must be called outside the locks of {@link WaitingCallers}. */
+    void releaseHeld(long bytes) {
+        synchronized (this) {
+            held -= bytes;
+        }
+        wakeLoop.run();
     }
 
     /** Accounts for messages that are already in memory. */
@@ -107,11 +131,11 @@ public final class FetchedBytes {
 
     /** Prefers the oldest waiter, but a large fetch does not hold up small ones. */
     private synchronized @Nullable Denied pollFitting() {
-        if (smallestFirst.isEmpty() || !fits(smallestFirst.first().bytes)) {
+        if (smallestFirst.isEmpty() || !fits(smallestFirst.first().bytes, smallestFirst.first().large)) {
             return null;
         }
         Denied oldest = waiters.values().iterator().next();
-        Denied next = fits(oldest.bytes) ? oldest : smallestFirst.first();
+        Denied next = fits(oldest.bytes, oldest.large) ? oldest : smallestFirst.first();
         waiters.remove(next.callers);
         smallestFirst.remove(next);
         return next;

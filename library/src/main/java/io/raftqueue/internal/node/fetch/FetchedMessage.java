@@ -175,6 +175,11 @@ public record FetchedMessage(
         return body == null ? 0 : body.size() + (int) HeaderSizes.of(body) + (progress == null ? 0 : progress.size());
     }
 
+    /** Whether a few hundred such messages could fill a small heap. */
+    boolean isLarge() {
+        return body != null && body.size() >= FetchedBytes.LARGE_BYTES;
+    }
+
     static long size(List<FetchedMessage> messages) {
         long size = 0;
         for (FetchedMessage message : messages) {

@@ -53,6 +53,7 @@ public final class LocalConsumers {
 
     final Clock clock;
     final FetchedBytes memory;
+    public final UnsettledMessages unsettled;
     final Returns returns;
     final int maxMessageBytes;
 
@@ -89,6 +90,7 @@ public final class LocalConsumers {
         this.clock = backend.clock();
         this.maxMessageBytes = maxMessageBytes;
         this.memory = memory;
+        this.unsettled = new UnsettledMessages(memory, timer);
         this.returns = new Returns(backend, timer, lifecycle);
         backend.onArrival(this::wake);
         if (client != null) {
@@ -265,6 +267,7 @@ public final class LocalConsumers {
     /** Fails all callers and discards their wait queues, which an error may have left inconsistent. */
     public void restart() {
         memory.reset();
+        unsettled.restart();
         sweepScheduled.set(false);
         discarded.addAll(waitQueues.values());
         for (WaitingCallers callers = discarded.peek(); callers != null; callers = discarded.peek()) {

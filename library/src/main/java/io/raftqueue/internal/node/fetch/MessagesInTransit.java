@@ -17,6 +17,7 @@ import java.util.function.Supplier;
  */
 final class MessagesInTransit {
     private final WaitingCallers callers;
+    private final FetchMode mode;
     private final LocalConsumers consumers;
     private final QueueConsumers.Member totals;
 
@@ -29,9 +30,10 @@ final class MessagesInTransit {
     @GuardedBy("callers")
     private int returning;
 
-    MessagesInTransit(WaitingCallers callers, LocalConsumers consumers, QueueConsumers.Member totals) {
+    MessagesInTransit(WaitingCallers callers, FetchMode mode, LocalConsumers consumers, QueueConsumers.Member totals) {
         this.totals = totals;
         this.callers = callers;
+        this.mode = mode;
         this.consumers = consumers;
     }
 
@@ -49,6 +51,9 @@ final class MessagesInTransit {
 
     private void onHandedOver(Caller<?> caller, List<FetchedMessage> messages) {
         withdrawOffer(caller);
+        if (mode.forWorker()) {
+            consumers.unsettled.addAll(messages); // first, or the release would admit another fetch
+        }
         consumers.memory.release(FetchedMessage.size(messages)); // before the callbacks, which may fetch more
     }
 

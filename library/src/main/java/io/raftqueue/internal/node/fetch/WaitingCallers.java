@@ -6,6 +6,7 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.backend.ClientBackend;
+import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.node.async.Calls;
@@ -92,6 +93,10 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean keepsUp;
 
+    /** Whether the last fetch that returned messages had a large one. */
+    @GuardedBy("this")
+    private boolean fetchedLarge;
+
     /** Whether a server has confirmed that this client has the receive role. */
     private volatile boolean mayReceive;
 
@@ -102,7 +107,7 @@ final class WaitingCallers {
         this.fetches = new Fetches(consumers.memory);
         this.commands = new FetchCommands(queue, mode, consumers);
         this.turns = consumers.join(queue, this, mode.leases());
-        this.inTransit = new MessagesInTransit(this, consumers, turns);
+        this.inTransit = new MessagesInTransit(this, mode, consumers, turns);
         this.deadlines = new Deadlines(consumers.timer, consumers.clock, this::handleTimeout);
         this.failures = new CallerFailures(queue, consumers);
     }
@@ -112,7 +117,7 @@ final class WaitingCallers {
      * Returns false if this object was retired; see {@link #retire}.
      */
     boolean enter(Caller<?> caller, long waitNanos) {
-        return change(outside -> onEnter(caller, waitNanos, outside));
+        return change(ThreadOrder.current(), outside -> onEnter(caller, waitNanos, outside));
     }
 
     private synchronized void onEnter(Caller<?> caller, long waitNanos, List<Runnable> outside) {
@@ -183,15 +188,20 @@ final class WaitingCallers {
      *     method takes the lock again, because {@code @GuardedBy} is not checked through a lambda
      */
     private boolean change(Consumer<List<Runnable>> event) {
+        return change(ThreadOrder.IGNORES, event);
+    }
+
+    /** @param order applies to the fetches that the event starts. Only a caller that enters fetches on its own thread */
+    private boolean change(ThreadOrder order, Consumer<List<Runnable>> event) {
         try {
-            return tryChange(event);
+            return tryChange(order, event);
         } catch (VirtualMachineError e) {
             consumers.backend.supervisor().report(e);
             throw e;
         }
     }
 
-    private boolean tryChange(Consumer<List<Runnable>> event) {
+    private boolean tryChange(ThreadOrder order, Consumer<List<Runnable>> event) {
         var outside = new ArrayList<Runnable>(4);
         synchronized (this) {
             if (retired) {
@@ -206,7 +216,7 @@ final class WaitingCallers {
             }
             // First, or a message that arrives after the stats were read would not wake this wait queue.
             turns.update(waitQueue, fetches.claimed, outside);
-            advance(outside);
+            order.during(() -> advance(outside));
             turns.update(waitQueue, fetches.claimed, outside);
         }
         for (Runnable action : outside) {
@@ -228,8 +238,7 @@ final class WaitingCallers {
     }
 
     /** Starts a fetch or an emptiness check for the callers that have nothing in flight. */
-    @GuardedBy("this")
-    private void advance(List<Runnable> outside) {
+    private synchronized void advance(List<Runnable> outside) {
         noMemory = false;
         // Messages of a cancelled fetch must be returned first, or others would overtake them.
         if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
@@ -331,13 +340,21 @@ final class WaitingCallers {
         }
         var fetch = new Fetch(callers, waitQueue.lastSequence, now, deadline);
         // Under the lock, so that fetches and returns are applied in the order in which they are recorded here.
-        noMemory =
-                !commands.submit(fetch, (int) Math.min(wanted, FetchCommands.MAX_MESSAGES), max, availableBytes, this);
+        noMemory = !commands.submit(
+                fetch, (int) Math.min(wanted, FetchCommands.MAX_MESSAGES), max, availableBytes, expectsLarge(), this);
         if (noMemory) {
             return;
         }
         fetch.claim = mode.isPipelined() ? 1 : Math.min(available, fetch.messages);
         track(fetch, outside);
+    }
+
+    /** The stats have only the average size, which hides a series of large messages among many small ones. */
+    @GuardedBy("this")
+    private boolean expectsLarge() {
+        ReplicatedQueueStats stats = consumers.backend.cachedQueueStats(queue);
+        return fetchedLarge
+                || (stats != null && stats.bytes() / Math.max(1, stats.liveMessages()) >= FetchedBytes.LARGE_BYTES);
     }
 
     /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
@@ -451,6 +468,12 @@ final class WaitingCallers {
 
     private synchronized void onArrived(Fetch fetch, List<FetchedMessage> messages, List<Runnable> outside) {
         fetches.settle(fetch, FetchedMessage.size(messages), outside);
+        if (!messages.isEmpty()) {
+            fetchedLarge = messages.stream().anyMatch(FetchedMessage::isLarge);
+            if (fetchedLarge && fetch.waits) {
+                outside.add(commands::limitWaiting);
+            }
+        }
         if (fetch.inFlight) {
             fetch.arrived = messages;
             keepsUp = fetch.waits && !messages.isEmpty();

@@ -8,7 +8,7 @@
  *       nothing) and {@code MessagesInTransit} (messages that left the queue and have not reached a caller).
  *   <li>{@code QueueConsumers}: wakes the wait queues of one queue in turn, and only as many as there are messages for.
  *   <li>{@code FetchCommands}: builds a command within the memory limit ({@code FetchedBytes}), and turns its result
- *       into {@code FetchedMessage}s.
+ *       into {@code FetchedMessage}s. A worker's large ones count until they are settled: {@code UnsettledMessages}.
  *   <li>{@code Returns}: returns messages that reached no caller to their original positions.
  * </ul>
  *

@@ -11,6 +11,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.async.Calls;
@@ -126,6 +127,11 @@ final class HandlingWorker<T> implements Worker {
 
     /** Reports an event, performs its effects, and returns its result. */
     private <R> R ask(Event<T, R> event) {
+        return ask(ThreadOrder.IGNORES, event);
+    }
+
+    /** @param order applies to the commands that the effects submit */
+    private <R> R ask(ThreadOrder order, Event<T, R> event) {
         R result;
         WorkerMachine<LeasedDelivery<T>> origin;
         List<Effect<LeasedDelivery<T>>> effects;
@@ -143,9 +149,9 @@ final class HandlingWorker<T> implements Worker {
             }
         }
         if (settlesBeforeLease(effects)) {
-            queue.joinAcks(() -> performAll(origin, effects));
-        } else {
-            performAll(origin, effects);
+            order.during(() -> queue.joinAcks(() -> performAll(origin, effects)));
+        } else if (!effects.isEmpty()) {
+            order.during(() -> performAll(origin, effects));
         }
         return result;
     }
@@ -560,7 +566,9 @@ final class HandlingWorker<T> implements Worker {
         }
         var outcome = new HandlerResult<>(
                 settlement, unsettled, submitted == null ? List.of() : List.copyOf(submitted.values()), ordered);
-        Returned<T> returned = ask((machine, now) -> onHandlerReturned(task, context, outcome, libraryThread, now));
+        Returned<T> returned = ask(
+                ordered ? ThreadOrder.FOLLOWS : ThreadOrder.IGNORES,
+                (machine, now) -> onHandlerReturned(task, context, outcome, libraryThread, now));
         if (submitted != null) {
             submitted.forEach((attempt, command) -> watch(returned.machine, command, attempt.done()));
         }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.remote.CommandChecks;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * Assigns calls to lanes, so that independent calls do not wait behind each other's bodies. A call follows:
  *
  * <ul>
- *   <li>the earlier calls of its thread;
+ *   <li>the earlier calls of its thread, as far as its {@link ThreadOrder} says;
  *   <li>if it sends, the earlier sends to the same queue;
  *   <li>if it fetches or settles, the earlier fetches and settlements of the same queue;
  *   <li>if it is an admin command, both of these. Later calls for the queue follow it in turn.
@@ -110,9 +111,10 @@ final class CallOrder {
         }
         ClientRole role = CommandChecks.role(command);
         predecessors.clear();
-        // The client's own threads act for unrelated callers.
-        if (!ClientThreads.isRequestThread()) {
+        if (call.threadOrder == ThreadOrder.JOINS) {
             predecessors.add(new Latest(byThread.get()));
+        } else if (call.threadOrder == ThreadOrder.FOLLOWS) {
+            predecessors.add(new Latest(byThread.get().clone())); // a copy, which the thread's next call does not see
         }
         if (role != ClientRole.RECEIVE) {
             predecessors.add(queue.producer);

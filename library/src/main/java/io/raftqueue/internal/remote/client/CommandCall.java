@@ -4,6 +4,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -20,6 +21,9 @@ final class CommandCall extends OpenCall<Result> {
 
     /** The estimated size of the messages that it fetches. */
     final long responseBytes;
+
+    /** The client's request threads act for unrelated callers, so their calls are independent. */
+    final ThreadOrder threadOrder = ClientThreads.isRequestThread() ? ThreadOrder.IGNORES : ThreadOrder.current();
 
     /** Its place in its lane's order. */
     long sequence;

@@ -111,6 +111,9 @@ final class DemandPolls {
     @GuardedBy("this")
     private long frugalUntil;
 
+    @GuardedBy("this")
+    private boolean ticking;
+
     /**
      * Whether a node has refused a poll, and none has held one since. Callers then wait only for signals: behind a proxy, each
      * refused poll that could have leased is revoked through the log, which would add to the load of a full node.
@@ -204,13 +207,31 @@ final class DemandPolls {
         wait.late.accept(null);
     }
 
-    /** Call it every few seconds. Returns whether any caller is waiting. */
-    synchronized boolean tick() {
+    /** Ticks run only while callers wait, so that an idle client costs its process nothing. */
+    @GuardedBy("this")
+    private void scheduleTick() {
+        if (!ticking && !waits.isEmpty() && !lifecycle.isStopped()) {
+            var unused = timer.schedule(this::tick, Demands.TICK_MILLIS, TimeUnit.MILLISECONDS);
+            ticking = true;
+        }
+    }
+
+    private synchronized void tick() {
+        ticking = false;
+        if (current != null
+                && current.demands.tick(
+                        servers.clock.nanoTime(), current.inFlight.stream().anyMatch(poll -> poll.downloading))) {
+            servers.failOver(current.server);
+        }
+        advance();
+    }
+
+    /** Ends all demands without a write to the log. */
+    synchronized void withdrawAll() {
         if (current != null) {
-            current.demands.tick(servers.clock.nanoTime());
+            current.demands.leave();
             advance();
         }
-        return !waits.isEmpty();
     }
 
     /** Revokes all demands, because an error may have left them inconsistent. */
@@ -223,6 +244,7 @@ final class DemandPolls {
 
     /** Starts the thread that the state calls for. */
     private synchronized void advance() {
+        scheduleTick();
         Generation generation = current;
         if (generation == null || generation.revoking || restating || lifecycle.isStopped()) {
             return;

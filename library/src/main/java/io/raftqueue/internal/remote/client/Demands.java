@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,13 +31,24 @@ import org.jspecify.annotations.Nullable;
  *   <li>Several polls wait at once, so that a node still holds one while responses and their successors travel.
  *   <li>A load balancer may send each poll to another node. A withdrawal, and a poll for a table that has few left, are
  *       therefore repeated until they reach their node.
+ *   <li>The polls are also the heartbeat, because no other request is sure to reach the node that has the demands. Each table
+ *       holds one that returns within {@link #HEARTBEAT_MILLIS}, so a table that stays silent, or whose report is missing, is lost.
  *   <li>Every failure has the same remedy: this object {@linkplain #abandon is abandoned}, its unanswered polls are revoked
  *       through the log, and the callers state their demands again in a new one.
  * </ul>
  */
 final class Demands {
-    /** Shorter than the default timeouts of proxies. */
+    /** The duration of a poll that is no heartbeat. Shorter than the default timeouts of proxies. */
     static final long POLL_MILLIS = 8_000;
+
+    /** The duration of a poll that shows whether its node is alive and still has the demands. */
+    static final long HEARTBEAT_MILLIS = 1_500;
+
+    /** The interval at which {@link #tick} must be called. */
+    static final long TICK_MILLIS = 250;
+
+    /** After this many consecutive reports of one table, all polls are taken to reach its node, and one heartbeat suffices. */
+    private static final int SAME_TABLE_REPORTS = 16;
 
     /** The number of long polls that are kept in flight, if there are as many demands. */
     private static final int MIN_LONG_POLLS = 8;
@@ -58,8 +70,11 @@ final class Demands {
 
     private static final long MISS_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** A table with demands reports at least once for each long poll, unless a proxy has hidden a failure. */
-    private static final long MAX_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS + 3_000);
+    /** A table with demands reports at least once for each heartbeat, unless a proxy has hidden a failure. */
+    private static final long MAX_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(HEARTBEAT_MILLIS + 1_750);
+
+    /** The same while responses are being downloaded. */
+    private static final long MAX_DOWNLOAD_NANOS = TimeUnit.SECONDS.toNanos(11);
 
     /** A node has long dropped a table that has been silent for this time. */
     private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -128,6 +143,12 @@ final class Demands {
     /** The numbers for further polls. Sessions are reused, because the cluster keeps a limited number. */
     private final ArrayDeque<PollId> unused = new ArrayDeque<>();
 
+    /**
+     * The numbers of polls that missed their table. They are used again unchanged: such a response comes at once, perhaps before
+     * the lease of a copy that a proxy has sent to the right node is applied.
+     */
+    private final ArrayDeque<PollId> misdirected = new ArrayDeque<>();
+
     private final List<PollId> inDoubt = new ArrayList<>();
 
     /** Queues that the polls in doubt may have leased from. */
@@ -135,6 +156,12 @@ final class Demands {
 
     private int polls;
     private int longPolls;
+
+    /** The long polls in flight that last {@link #HEARTBEAT_MILLIS}. */
+    private int heartbeats;
+
+    private long lastTable;
+    private int reportsOfLastTable;
     private boolean frugal;
     private boolean withdrawing;
     private boolean leaving;
@@ -202,7 +229,8 @@ final class Demands {
     }
 
     private boolean lacksLongPolls() {
-        return longPolls < Math.min(sent.size() - withdrawn.size(), Math.min(MIN_LONG_POLLS, maxLongPolls()));
+        int wanted = Math.min(sent.size() - withdrawn.size(), Math.min(MIN_LONG_POLLS, maxLongPolls()));
+        return longPolls < wanted || (wanted > 0 && heartbeats == 0);
     }
 
     /** Returns the poll to send now, or null. {@link #onResponse} or {@link #onFailure} must follow. */
@@ -234,14 +262,19 @@ final class Demands {
 
     private AwaitDemand start(long table, List<Demand> added, List<Long> ids, boolean waits) {
         polls++;
+        boolean spare = table == 0 && added.isEmpty() && heartbeats > 0 && reportsOfLastTable >= SAME_TABLE_REPORTS;
+        long millis = spare ? POLL_MILLIS : HEARTBEAT_MILLIS;
         longPolls += waits ? 1 : 0;
-        PollId poll = unused.isEmpty() ? new PollId(randomIds.getAsLong(), 2) : unused.pop();
-        return new AwaitDemand(client, poll, table, added, ids, waits ? POLL_MILLIS : 0);
+        heartbeats += waits && !spare ? 1 : 0;
+        ArrayDeque<PollId> numbers = misdirected.isEmpty() ? unused : misdirected;
+        PollId poll = numbers.isEmpty() ? new PollId(randomIds.getAsLong(), 2) : numbers.pop();
+        return new AwaitDemand(client, poll, table, added, ids, waits ? millis : 0);
     }
 
     private void onEnded(AwaitDemand request) {
         polls--;
         longPolls -= request.waitMillis() > 0 ? 1 : 0;
+        heartbeats -= request.waitMillis() == HEARTBEAT_MILLIS ? 1 : 0;
         withdrawing &= request.withdrawn().isEmpty();
     }
 
@@ -254,7 +287,11 @@ final class Demands {
             return false;
         }
         onEnded(request);
-        unused.push(new PollId(request.poll().session(), request.poll().request() + 1));
+        if (request.table() != 0 && report.equals(DemandReport.MISDIRECTED)) {
+            misdirected.push(request.poll());
+        } else {
+            unused.push(new PollId(request.poll().session(), request.poll().request() + 1));
+        }
         report.leased().forEach(this::remove);
         report.ended().forEach(this::remove);
         report.refused().keySet().forEach(this::remove);
@@ -272,6 +309,9 @@ final class Demands {
 
     /** Returns false if a table that has no poll cannot be reached. */
     private boolean updateTables(AwaitDemand request, DemandReport report, long now) {
+        boolean same = report.table() != 0 && report.table() == lastTable;
+        reportsOfLastTable = same ? Math.min(SAME_TABLE_REPORTS, reportsOfLastTable + 1) : 0;
+        lastTable = report.table();
         if (report.table() != 0) {
             Table table = tables.computeIfAbsent(report.table(), id -> new Table());
             table.onReport(report, now);
@@ -313,13 +353,20 @@ final class Demands {
         remove(id);
     }
 
-    /** Call it every few seconds. */
-    void tick(long now) {
-        if (tables.values().stream()
-                .anyMatch(table -> table.owesReport() && now - table.progressAt > MAX_SILENCE_NANOS)) {
+    /**
+     * Returns true if it has found a table lost. The caller then fails over, because its idle connections may lead to that node.
+     *
+     * @param downloading whether a response is arriving. On a slow link, it may be the report that a table owes
+     */
+    boolean tick(long now, boolean downloading) {
+        long patience = downloading ? MAX_DOWNLOAD_NANOS : MAX_SILENCE_NANOS;
+        boolean lost = !abandoned
+                && tables.values().stream().anyMatch(table -> table.owesReport() && now - table.progressAt > patience);
+        if (lost) {
             abandon();
         }
         tables.values().removeIf(table -> now - table.progressAt > FORGET_NANOS);
+        return lost;
     }
 
     /** Starts no more polls. The caller aborts those in flight, sends the {@link #revocation}, and ends all demands. */
@@ -339,11 +386,13 @@ final class Demands {
     /** Returns null if nothing can have been leased. Call it when no poll is in flight. */
     @Nullable
     RevokePolls revocation() {
-        return inDoubt.isEmpty() || doubtfulQueues.isEmpty()
+        List<PollId> revoked =
+                Stream.concat(inDoubt.stream(), misdirected.stream()).toList();
+        return revoked.isEmpty() || doubtfulQueues.isEmpty()
                 ? null
                 : new RevokePolls(
                         client,
-                        List.copyOf(inDoubt),
+                        revoked,
                         doubtfulQueues.stream().limit(ClientRequest.MAX_QUEUES).toList());
     }
 }

@@ -29,6 +29,9 @@ final class Exchange {
     /** Whether an attempt that failed may have been applied. */
     volatile boolean maybeApplied;
 
+    /** Whether the response to the current attempt has begun to arrive. */
+    volatile boolean downloading;
+
     /** How often it failed although other requests had succeeded since its previous failure. */
     int isolatedFailures;
 

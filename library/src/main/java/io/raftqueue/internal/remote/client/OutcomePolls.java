@@ -13,13 +13,11 @@ import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Multiplexes a client's lookups of outcomes, or its waits for them, on a few requests. A response ends some calls of its
  * request, and the others are sent again, together with new ones. So an outcome costs the work of one request however many
  * callers wait, and the servers keep no state between requests. Thread-safe.
+ *
+ * <p>A new call cannot join a poll in flight, and aborting that poll would close its connection. So the fewer spare polls remain,
+ * the sooner a poll ends. Each ends at a multiple of its duration, and those that end together continue as one longer poll.
  */
 final class OutcomePolls {
     /** The epoch of a call that may go to whichever cluster the client uses. */
@@ -35,15 +36,13 @@ final class OutcomePolls {
     /** The number of requests in flight, beside one for each {@link StoredOutcome#MAX_PER_REQUEST} calls. */
     private static final int SPARE_POLLS = 4;
 
-    /** How long a new call waits for a poll to end, before one is aborted for it. Aborting closes the connection. */
-    private static final long MERGE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-    /** Added to that delay, so that a poll on a new connection has time to respond before it is aborted again. */
-    private static final int MERGE_DELAY_ROUND_TRIPS = 4;
+    /** With one spare poll less, a poll lasts this many times shorter. */
+    private static final int SHORTENING = 4;
 
     private record Call(OutcomeLookup lookup, int epoch, CompletableFuture<Report> caller) {}
 
-    private record Poll(Exchange exchange, List<Call> calls) {
+    /** @param endsAt in milliseconds since {@link #startedAt} */
+    private record Poll(Exchange exchange, List<Call> calls, long waitMillis, long endsAt) {
         long wanted() {
             return calls.stream().filter(call -> !call.caller.isDone()).count();
         }
@@ -51,8 +50,8 @@ final class OutcomePolls {
 
     private final Servers servers;
     private final Lifecycle lifecycle;
-    private final ScheduledExecutorService timer;
     private final long waitMillis;
+    private final long startedAt;
 
     @GuardedBy("this")
     private final ArrayDeque<Call> pending = new ArrayDeque<>();
@@ -60,19 +59,12 @@ final class OutcomePolls {
     @GuardedBy("this")
     private final List<Poll> polls = new ArrayList<>();
 
-    @GuardedBy("this")
-    private boolean mergeScheduled;
-
-    /** @param waitMillis the duration of a long poll; 0 for lookups, which are also answered by a pending outcome */
-    OutcomePolls(Servers servers, Lifecycle lifecycle, ScheduledExecutorService timer, long waitMillis) {
+    /** @param waitMillis the longest duration of a poll; 0 for lookups, which are also answered by a pending outcome */
+    OutcomePolls(Servers servers, Lifecycle lifecycle, long waitMillis) {
         this.servers = servers;
         this.lifecycle = lifecycle;
-        this.timer = timer;
+        this.startedAt = servers.clock.nanoTime();
         this.waitMillis = waitMillis;
-    }
-
-    synchronized boolean isIdle() {
-        return polls.isEmpty();
     }
 
     /**
@@ -93,7 +85,7 @@ final class OutcomePolls {
             servers.sendAsync(
                     poll.exchange,
                     new ClientRequest.GetOutcomes(
-                            poll.calls.stream().map(Call::lookup).toList(), waitMillis),
+                            poll.calls.stream().map(Call::lookup).toList(), poll.waitMillis),
                     () -> !lifecycle.isStopped() && started.wanted() > 0,
                     (reply, failure) -> onEnded(started, reply, failure));
         }
@@ -105,13 +97,8 @@ final class OutcomePolls {
         }
         int all = pending.size()
                 + polls.stream().mapToInt(poll -> poll.calls.size()).sum();
-        if (polls.size() >= SPARE_POLLS + all / StoredOutcome.MAX_PER_REQUEST) {
-            if (waitMillis > 0 && !mergeScheduled) {
-                mergeScheduled = true;
-                Call first = pending.element();
-                long delay = MERGE_DELAY_NANOS + MERGE_DELAY_ROUND_TRIPS * servers.roundTrips.nanos();
-                var unused = timer.schedule(() -> merge(first), delay, TimeUnit.NANOSECONDS);
-            }
+        int free = SPARE_POLLS + all / StoredOutcome.MAX_PER_REQUEST - polls.size();
+        if (free <= 0) {
             return null;
         }
         List<Call> calls = new ArrayList<>();
@@ -127,21 +114,22 @@ final class OutcomePolls {
             return null;
         }
         int epoch = calls.get(0).epoch;
+        long now = TimeUnit.NANOSECONDS.toMillis(servers.clock.nanoTime() - startedAt);
+        long endsAt = waitMillis == 0 ? now : nextEnd(now, free);
         var poll = new Poll(
-                new Exchange(epoch == ANY_EPOCH ? null : new ClusterBinding.Epoch(epoch, null), servers.clock), calls);
+                new Exchange(epoch == ANY_EPOCH ? null : new ClusterBinding.Epoch(epoch, null), servers.clock),
+                calls,
+                endsAt - now,
+                endsAt);
         polls.add(poll);
         return poll;
     }
 
-    /** Aborts the smallest poll if that call is still pending. Its calls then restart together with the pending ones. */
-    private void merge(Call first) {
-        synchronized (this) {
-            mergeScheduled = false;
-            if (first.equals(pending.peek())) {
-                polls.stream().min(Comparator.comparingLong(Poll::wanted)).ifPresent(poll -> poll.exchange.abort());
-            }
-        }
-        startPolls();
+    /** Returns when a poll ends that takes one of this many free places. Each duration divides the longer ones. */
+    private long nextEnd(long now, int free) {
+        long shortest = waitMillis / (long) Math.pow(SHORTENING, SPARE_POLLS - 1);
+        long duration = shortest * (long) Math.pow(SHORTENING, Math.min(free, SPARE_POLLS) - 1);
+        return (now / duration + 1) * duration;
     }
 
     private void onEnded(Poll poll, @Nullable ServerReply reply, @Nullable Throwable failure) {
@@ -150,23 +138,35 @@ final class OutcomePolls {
                 complete(poll.calls, reply.response(), reply.epoch());
             } else if (failure instanceof ClusterBinding.ClusterChangedException) {
                 poll.calls.forEach(call -> call.caller.complete(Report.unknown(call.lookup.id())));
-            } else if (!poll.exchange.isAborted()) {
+            } else {
                 poll.calls.forEach(call -> call.caller.completeExceptionally(Objects.requireNonNull(failure)));
             }
         } finally {
-            synchronized (this) {
-                polls.removeIf(other -> other.exchange.equals(poll.exchange));
-                pending.addAll(poll.calls);
+            if (requeue(poll, reply != null && hasTimedOut(reply.response()))) {
+                startPolls();
             }
-            startPolls();
         }
     }
 
+    private static boolean hasTimedOut(ProtocolResponse response) {
+        return response.failures().isEmpty() && outcomesOf(response).isEmpty();
+    }
+
+    /** Returns false if the calls of a poll that has ended should wait for those of another, which is about to end too. */
+    private synchronized boolean requeue(Poll poll, boolean timedOut) {
+        polls.removeIf(other -> other.exchange.equals(poll.exchange));
+        pending.addAll(poll.calls);
+        return !timedOut || polls.stream().noneMatch(other -> other.endsAt == poll.endsAt);
+    }
+
+    private static List<StoredOutcome> outcomesOf(ProtocolResponse response) {
+        return !response.results().isEmpty() && response.results().get(0) instanceof Result.LookedUp found
+                ? found.outcomes()
+                : List.of();
+    }
+
     private void complete(List<Call> calls, ProtocolResponse response, int epoch) {
-        List<StoredOutcome> outcomes =
-                !response.results().isEmpty() && response.results().get(0) instanceof Result.LookedUp found
-                        ? found.outcomes()
-                        : List.of();
+        List<StoredOutcome> outcomes = outcomesOf(response);
         Map<List<Long>, byte[]> bodies = new HashMap<>();
         response.bodies().forEach(body -> bodies.put(List.of(body.queue(), body.body()), body.bytes()));
         for (int i = 0; i < calls.size(); i++) {

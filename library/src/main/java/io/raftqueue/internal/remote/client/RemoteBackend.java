@@ -68,7 +68,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private static final long WATCH_RETRY_MILLIS = 1_000;
     private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
-    /** A long poll looks the same as a dead server. A periodic stats request distinguishes them, and finds messages to take. */
+    /** A periodic stats request finds messages to take, and tells a dead server from a long poll of a cluster before 0.6.0. */
     private static final long PROBE_INTERVAL_MILLIS = 2_000;
 
     /** An application that has asked whether the client is ready will ask again, so probes continue for this long. */
@@ -159,8 +159,8 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
                 new DemandPolls(servers, lifecycle, threads, timer, queues, this::onFetchResponse),
                 new QueueWatcher(servers, lifecycle, timer, queues, this::onWatchEnded),
                 ConcurrentHashMap.newKeySet(),
-                new OutcomePolls(servers, lifecycle, timer, 0),
-                new OutcomePolls(servers, lifecycle, timer, Demands.POLL_MILLIS));
+                new OutcomePolls(servers, lifecycle, 0),
+                new OutcomePolls(servers, lifecycle, Demands.HEARTBEAT_MILLIS));
     }
 
     private Future<?> scheduleProbes() {
@@ -224,10 +224,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private void probe() {
         requests.watcher().queues().forEach(this::refresh);
         requests.watched().forEach(watch -> refresh(watch.queue()));
-        if (requests.demands().tick() && refreshing.isEmpty()) {
-            sendHealthCheck(); // even if other requests succeed, because a load balancer may send those to other nodes
-        } else if (clock.nanoTime() - healthWantedUntil < 0
-                || !requests.outcomeWaits().isIdle()) {
+        if (clock.nanoTime() - healthWantedUntil < 0) {
             checkHealth();
         }
     }
@@ -236,14 +233,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     private void checkHealth() {
         long now = clock.nanoTime();
         boolean known = servers.lastError().isEmpty() && now - servers.respondedAt() < MIN_HEALTH_CHECK_INTERVAL_NANOS;
-        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS) {
-            sendHealthCheck();
-        }
-    }
-
-    private void sendHealthCheck() {
-        if (!checkingHealth.getAndSet(true)) {
-            long now = clock.nanoTime();
+        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS && !checkingHealth.getAndSet(true)) {
             healthCheckedAt = now;
             var unused = requestStats(null, now + deadline.toNanos())
                     .whenComplete((done, failure) -> checkingHealth.set(false));
@@ -681,6 +671,11 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         } else {
             var unused = timer.schedule(() -> queues.notifyListeners(queue), WATCH_RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
+    }
+
+    @Override
+    public void endWaits() {
+        requests.demands().withdrawAll();
     }
 
     @Override

@@ -213,6 +213,7 @@ final class Server implements AutoCloseable {
             waits.add(exchange);
         }
         try (ClientResponse response = source.open()) {
+            exchange.downloading = true;
             byte[] body = response.readAllBytes();
             if (response.status() == OK) {
                 String peerPort = response.header(ClientRequest.PEER_PORT_HEADER);
@@ -235,6 +236,7 @@ final class Server implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             throw readFailure(e);
         } finally {
+            exchange.downloading = false;
             exchange.endIo();
             if (longPoll) {
                 waits.remove(exchange);

@@ -231,10 +231,7 @@ final class Servers implements AutoCloseable {
         Server server = servers.get(index);
         lastFailure = new Failure(failure.code, now);
         lastError = server + ": " + failure.reason();
-        server.connections.failOver();
-        if (current == index) {
-            current = (index + 1) % servers.size();
-        }
+        failOver(index);
         if (request instanceof ClientRequest.GetStats) {
             server.interruptWaits();
         }
@@ -243,6 +240,14 @@ final class Servers implements AutoCloseable {
         }
         if (exchange.attempts > addressCount() && now - exchange.startedAt > OUTAGE_WARNING_NANOS) {
             outageWarnings.add("no server is responding, still retrying; the last error was " + lastError, now);
+        }
+    }
+
+    /** Leaves a server: new requests go to the next address, or at least on new connections. Never blocks. */
+    void failOver(int index) {
+        servers.get(index).connections.failOver();
+        if (current == index) {
+            current = (index + 1) % servers.size();
         }
     }
 

@@ -74,7 +74,7 @@ public final class ClientService implements ClientEndpoint {
         this.waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
-        this.demands = new DemandTables(backend, options, responses, waiting, writes, timer);
+        this.demands = new DemandTables(backend, member, options, responses, waiting, writes, timer);
         this.outcomes = new OutcomeRequests(
                 backend, member, responses, timer, readers, backend.heap().share());
     }

@@ -158,8 +158,9 @@ final class ClientWrites {
         int next = commands.size();
         for (PendingLeases pending : polls) {
             ClientRequest.PollId poll = pending.poll();
+            String queue = pending.leases().get(0).queue();
             // The session is opened only now, so that idle clients hold none.
-            commands.add(noOp(poll.session(), 1, 0, pending.leases().get(0).queue()));
+            commands.add(noOp(poll.session(), 1, 0, queue));
             for (int i = 0; i < pending.leases().size(); i++) {
                 commands.add(new ClientCommand(
                         poll.session(),
@@ -167,13 +168,15 @@ final class ClientWrites {
                         i,
                         supported(pending.leases().get(i))));
             }
+            commands.add(noOp(poll.session(), poll.request(), pending.leases().size(), queue));
         }
         long now = backend.clock().nanoTime();
         List<CompletableFuture<Result>> results = submit(commands);
         for (PendingLeases pending : polls) {
             int first = next + 1;
-            next = first + pending.leases().size();
-            pending.onSubmitted().accept(new Submission(results.subList(first, next), now));
+            int end = first + pending.leases().size();
+            next = end + 1;
+            pending.onSubmitted().accept(new Submission(results.subList(first, end), results.get(end), now));
         }
         return results;
     }

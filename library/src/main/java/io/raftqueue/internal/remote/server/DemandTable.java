@@ -173,7 +173,7 @@ final class DemandTable implements WaitingClients.Recipient {
         parked.add(poll);
         if (isRepeated(poll.id)) {
             // The response to the first copy may be lost, together with its leases.
-            onFailed(poll, new OutcomeUnknownException("a proxy has repeated a wait"), outside);
+            onFailed(poll, DemandTables.repeated(), outside);
             return;
         } else if (closed) {
             respondIfParked(poll, outside);
@@ -203,6 +203,7 @@ final class DemandTable implements WaitingClients.Recipient {
         }
     }
 
+    /** Whether this node has received the poll before. */
     @GuardedBy("this")
     private boolean isRepeated(ClientRequest.PollId poll) {
         Long previous = requests.put(poll.session(), poll.request());
@@ -454,15 +455,29 @@ final class DemandTable implements WaitingClients.Recipient {
                     .whenComplete((leased, failure) -> node.waiting.end(turn))
                     .thenApply(result -> checkOwn(result, turn)));
         }
-        var unused = node.responses
-                .applied(queues, results, i -> true, submitted.waitedMillis(poll.arrivedAt))
-                .thenAccept(response -> respond(poll, response))
-                .whenComplete((responded, failure) -> {
-                    if (failure != null) {
-                        poll.response.completeExceptionally(failure);
-                        close(null);
-                    }
-                });
+        respondWhenReady(
+                poll,
+                node.responses
+                        .applied(queues, results, i -> true, submitted.waitedMillis(poll.arrivedAt))
+                        .thenCombine(
+                                submitted.end().exceptionally(failure -> new Result.Done()), DemandTable::checkEnd));
+    }
+
+    /** Fails if a copy of the poll has leased more on another node, which the client would never learn. */
+    private static ProtocolResponse checkEnd(ProtocolResponse response, Result end) {
+        if (end.parts().get(0) instanceof Result.Leased) {
+            throw DemandTables.repeated();
+        }
+        return response;
+    }
+
+    private void respondWhenReady(HeldPoll poll, CompletableFuture<ProtocolResponse> content) {
+        var unused = content.thenAccept(response -> respond(poll, response)).whenComplete((responded, failure) -> {
+            if (failure != null) {
+                poll.response.completeExceptionally(failure);
+                close(null);
+            }
+        });
     }
 
     /** If a proxy has sent the poll to two nodes, the position may hold the other node's lease for another demand. */
@@ -480,7 +495,8 @@ final class DemandTable implements WaitingClients.Recipient {
 
     private synchronized void respondIfParked(HeldPoll poll, List<Runnable> outside) {
         if (unpark(poll)) {
-            outside.add(() -> respond(poll, node.responses.stats(List.of(), Map.of())));
+            outside.add(() -> respondWhenReady(
+                    poll, node.checkUnused(poll.id).thenApply(unused -> node.responses.stats(List.of(), Map.of()))));
         }
     }
 

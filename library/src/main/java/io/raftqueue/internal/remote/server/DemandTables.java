@@ -3,14 +3,17 @@ package io.raftqueue.internal.remote.server;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeOptions;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.ShareFactor;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest.AwaitDemand;
+import io.raftqueue.internal.remote.ClientRequest.PollId;
 import io.raftqueue.internal.remote.DemandReport;
 import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.replica.ClusterMember;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +25,7 @@ final class DemandTables {
     private static final ShareFactor SHARES = new ShareFactor(4);
 
     final QueueBackend backend;
+    private final ClusterMember member;
     final NodeOptions options;
     final Responses responses;
     final WaitingClients waiting;
@@ -32,12 +36,14 @@ final class DemandTables {
 
     DemandTables(
             QueueBackend backend,
+            ClusterMember member,
             NodeOptions options,
             Responses responses,
             WaitingClients waiting,
             ClientWrites writes,
             ScheduledExecutorService timer) {
         this.backend = backend;
+        this.member = member;
         this.options = options;
         this.responses = responses;
         this.waiting = waiting;
@@ -64,13 +70,30 @@ final class DemandTables {
                     ? tables.computeIfAbsent(request.client(), client -> new DemandTable(client, this))
                     : tables.get(request.client());
             if (table == null || (request.table() != 0 && request.table() != table.id)) {
-                return CompletableFuture.completedFuture(
-                        responses.stats(List.of(), Map.of()).withDemands(DemandReport.MISDIRECTED, Map.of()));
+                return checkUnused(poll.id)
+                        .thenApply(unused ->
+                                responses.stats(List.of(), Map.of()).withDemands(DemandReport.MISDIRECTED, Map.of()));
             } else if (table.enter(poll, request)) {
                 var unused = endWait.thenRun(() -> table.interrupt(poll));
                 return poll.response;
             }
         }
+    }
+
+    /**
+     * Must precede each response without leases. It fails if a copy of the poll has leased on another node. The client then revokes
+     * the poll, which releases those messages.
+     */
+    CompletableFuture<Void> checkUnused(PollId poll) {
+        return member.hasApplied(poll.session(), poll.request()).thenAccept(used -> {
+            if (used) {
+                throw repeated();
+            }
+        });
+    }
+
+    static OutcomeUnknownException repeated() {
+        return new OutcomeUnknownException("a proxy has repeated a wait");
     }
 
     /** Drops the demands of a client. */

@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * The leases that a node has submitted for a long poll.
  *
+ * @param end the result at the position after the leases. It is a lease only if another copy of the poll has had more
  * @param submittedAt a time from before they were submitted
  */
-record Submission(List<CompletableFuture<Result>> results, long submittedAt) {
+record Submission(List<CompletableFuture<Result>> results, CompletableFuture<Result> end, long submittedAt) {
     /** See {@link io.raftqueue.internal.remote.ProtocolResponse#waitedMillis}. */
     long waitedMillis(long arrivedAt) {
         return Math.max(0, TimeUnit.NANOSECONDS.toMillis(submittedAt - arrivedAt));

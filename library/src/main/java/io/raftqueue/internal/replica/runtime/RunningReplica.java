@@ -477,6 +477,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
+    public CompletableFuture<Boolean> hasApplied(long session, long request) {
+        return read(() -> core.hasApplied(session, request));
+    }
+
+    @Override
     public CompletableFuture<List<StoredOutcome>> awaitOutcomes(List<OutcomeLookup> lookups) {
         var caller = new CompletableFuture<List<StoredOutcome>>();
         stack.raft.execute(

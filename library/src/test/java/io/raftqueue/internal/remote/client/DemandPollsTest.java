@@ -13,7 +13,6 @@ import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientFailure.Kind;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientRequest.AwaitDemand;
-import io.raftqueue.internal.remote.ClientRequest.GetStats;
 import io.raftqueue.internal.remote.ClientRequest.RevokePolls;
 import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.internal.remote.DemandReport;
@@ -139,17 +138,30 @@ class DemandPollsTest extends ScriptedClientFixture {
     }
 
     @Test
-    void failedProbeEndsThePollsOfItsServer() throws Exception {
+    void pollThatGetsNoResponseIsRevokedOnAnotherServerWithinFourSeconds() throws Exception {
         awaitLease();
-        first.next(AwaitDemand.class);
+        var poll = first.next(AwaitDemand.class);
+
+        clock.advance(ofMillis(3_600));
+
+        assertThat(second.next(RevokePolls.class).request.polls()).containsExactly(poll.request.poll());
+    }
+
+    /** A proxy has repeated the poll on a node that lacks the demands. */
+    @Test
+    void demandsMoveToAnotherServerWhenTheirTableStopsReporting() throws Exception {
+        var leased = awaitLease();
+        first.next(AwaitDemand.class)
+                .report(new DemandReport(5, 1, State.ATTENDED, List.of(), List.of(), Map.of()), List.of());
+        var repeated = first.next(AwaitDemand.class);
         clock.advance(ofSeconds(2));
-        var probe = first.next(GetStats.class);
-        assertThat(probe.request.queues()).isEmpty();
+        repeated.report(DemandReport.MISDIRECTED, List.of());
+        first.next(AwaitDemand.class);
 
-        probe.lose();
+        clock.advance(ofMillis(1_600));
 
-        assertThat(List.of(second.next(ClientRequest.class).request, second.next(ClientRequest.class).request))
-                .hasAtLeastOneElementOfType(RevokePolls.class);
+        second.next(RevokePolls.class).respond();
+        assertThat(leased.get()).isEqualTo(NOTHING);
     }
 
     @Test

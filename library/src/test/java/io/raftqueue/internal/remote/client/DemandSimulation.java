@@ -104,6 +104,11 @@ final class DemandSimulation implements AutoCloseable {
         }
 
         @Override
+        public CompletableFuture<Boolean> hasApplied(long session, long request) {
+            return CompletableFuture.completedFuture(isApplied(session, request));
+        }
+
+        @Override
         public CompletableFuture<Void> readBarrier(long deadlineNanos) {
             return CompletableFuture.completedFuture(null);
         }
@@ -122,15 +127,15 @@ final class DemandSimulation implements AutoCloseable {
         clock.advance(Duration.ofMillis(millis));
     }
 
-    private void after(long millis, Runnable action) {
+    void after(long millis, Runnable action) {
         var unused = timer.schedule(action, millis, TimeUnit.MILLISECONDS);
     }
 
-    private void overTheLink(Runnable action) {
+    void overTheLink(Runnable action) {
         after(ROUND_TRIP_MILLIS / 2 + random.nextInt(jitterMillis + 1), action);
     }
 
-    private long newId() {
+    long newId() {
         return random.nextLong(1, Long.MAX_VALUE);
     }
 
@@ -162,7 +167,8 @@ final class DemandSimulation implements AutoCloseable {
         var client = new Client();
         queues.forEach(client::demand);
         client.advance();
-        var unused = timer.scheduleWithFixedDelay(client::tick, 2, 2, TimeUnit.SECONDS);
+        var unused = timer.scheduleWithFixedDelay(
+                client::tick, Demands.TICK_MILLIS, Demands.TICK_MILLIS, TimeUnit.MILLISECONDS);
         return client;
     }
 
@@ -201,7 +207,7 @@ final class DemandSimulation implements AutoCloseable {
 
         private void tick() {
             if (!frozen) {
-                demands.tick(clock.nanoTime());
+                demands.tick(clock.nanoTime(), false);
                 advance();
             }
         }

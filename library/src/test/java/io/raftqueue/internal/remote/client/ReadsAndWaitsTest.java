@@ -162,17 +162,18 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
     @Test
     void eachWaitOfASharedPollGetsItsOwnOutcome() throws Exception {
         List<CompletableFuture<OutcomeSource.Report>> waits = new ArrayList<>();
+        ScriptedServer.Received<GetOutcomes> shortest = null;
         for (int id = 0; id < 7; id++) {
             waits.add(client.awaitOutcome(new OutcomeLookup("q", id + 1), 1));
             if (id < 4) {
-                first.next(GetOutcomes.class);
+                shortest = first.next(GetOutcomes.class);
             }
         }
-        clock.advance(ofMillis(10));
+        shortest.respond(outcomes());
         var merged = first.next(GetOutcomes.class);
-        assertThat(merged.request.lookups()).map(OutcomeLookup::id).containsExactly(5L, 6L, 7L, 1L);
+        assertThat(merged.request.lookups()).map(OutcomeLookup::id).containsExactly(5L, 6L, 7L, 4L);
         merged.reject(4, Kind.NOT_ALLOWED);
-        assertFails(waits.get(0), NotAllowedException.class);
+        assertFails(waits.get(3), NotAllowedException.class);
 
         var result = new MessageBody(new byte[] {42}, "", Map.of(), 0, null);
         first.next(GetOutcomes.class)
@@ -192,12 +193,34 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
     }
 
     @Test
-    void waitForAnOutcomeIsAccompaniedByProbes() throws Exception {
+    void waitForAnOutcomeLeavesASilentServerWithinFourSeconds() throws Exception {
         client.awaitOutcome(new OutcomeLookup("q", 1), 1);
         first.next(GetOutcomes.class);
-        clock.advance(ofSeconds(2));
 
-        assertThat(first.next(GetStats.class).request.queues()).isEmpty();
+        clock.advance(ofMillis(3_600));
+
+        second.next(GetOutcomes.class);
+    }
+
+    @Test
+    void pollsForOutcomesShortenUntilThoseThatEndTogetherHaveMerged() throws Exception {
+        List<ScriptedServer.Received<GetOutcomes>> polls = new ArrayList<>();
+        for (int id = 1; id <= 4; id++) {
+            client.awaitOutcome(new OutcomeLookup("q", id), 1);
+            polls.add(first.next(GetOutcomes.class));
+        }
+        assertThat(polls).map(poll -> poll.request.waitMillis()).containsExactly(1_472L, 368L, 92L, 23L);
+
+        clock.advance(ofMillis(69));
+        polls.get(3).respond(outcomes());
+        var repeated = first.next(GetOutcomes.class);
+        clock.advance(ofMillis(23));
+        repeated.respond(outcomes());
+        polls.get(2).respond(outcomes());
+
+        var merged = first.next(GetOutcomes.class).request;
+        assertThat(merged.lookups()).map(OutcomeLookup::id).containsExactlyInAnyOrder(3L, 4L);
+        assertThat(merged.waitMillis()).isEqualTo(92);
     }
 
     /** Starts as many waits as get a poll of their own, and returns the last poll. */
@@ -230,7 +253,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         for (int i = 0; i <= StoredOutcome.MAX_PER_REQUEST; i++) {
             client.awaitOutcome(new OutcomeLookup("q", 5 + i), 1);
         }
-        first.next(GetOutcomes.class).respond(outcomes());
+        first.next(GetOutcomes.class).respond(outcomes(new StoredOutcome(5, OutcomeKind.DONE)));
 
         assertThat(first.next(GetOutcomes.class).request.lookups()).hasSize(StoredOutcome.MAX_PER_REQUEST);
     }
