@@ -64,7 +64,7 @@ groups:
 
       - alert: QueueDiskFillsUp
         expr: topk by (job) (1, max by (job, queue) (raftqueue_queue_disk_bytes)) and on (job) (raftqueue_backlog_disk_bytes >= 0.8 * raftqueue_backlog_disk_limit_bytes and raftqueue_backlog_disk_bytes >= raftqueue_log_bytes / 8)
-        annotations: { summary: "The disks are filling up, and {{ $labels.queue }} takes the most. Consume or purge its messages, delete its dead letters, or free some space." }
+        annotations: { summary: "The disks are filling up, and {{ $labels.queue }} takes the most. queue status names its largest part and the remedy." }
 
       - alert: QueueDiskShareFull
         expr: max by (job, queue) (max_over_time(raftqueue_queue_disk_refused[1m])) == 1
@@ -106,12 +106,12 @@ groups:
       - alert: QueueLeasesRefused
         expr: max by (job, queue) (max_over_time(raftqueue_queue_leases_refused[1m])) == 1
         for: 10s
-        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and its workers get only retries. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and its workers get only retries. queue status names its largest part and the remedy." }
 
       - alert: QueueHeapShareFull
         expr: max by (job, queue) (max_over_time(raftqueue_queue_sends_refused[1m])) == 1
         for: 10s
-        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name, tenant or key are refused. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name, tenant or key are refused. queue status names its largest part and the remedy." }
 
       # A subscriber at its limit has room whenever it has settled a message, so the gauge may alternate.
       - alert: QueueSubscriberBlocks

@@ -90,6 +90,35 @@ class SharedCapacityTest {
 
     @Test
     @Tag("gate")
+    void whenKeysFillTheHeapEveryTextAdvisesAShorterWindowAndThatWorks() throws Exception {
+        try (RaftNode node = node().maxHeapBytes(16 * MIB).start();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("localhost:0").start()) {
+            RaftQueue<String> hooks = node.queue("hooks", PayloadCodec.string());
+            node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("hooks"));
+
+            assertThat(fill(hooks, SendOptions.none()))
+                    .hasMessageContainingAll("mostly for idempotency keys", "Shorten its deduplicationWindow")
+                    .hasMessageNotContaining("purge");
+            fill(hooks, SendOptions.none());
+            await().atMost(WAIT)
+                    .untilAsserted(() -> assertThat(get(http, "/overview"))
+                            .contains("heap-short", "queue-sends-refused", "subscriber-blocks", "deduplicationWindow")
+                            .doesNotContainIgnoringCase("purge"));
+            long messages = hooks.size();
+
+            hooks.changeSettings(Map.of("deduplicationWindow", "1ms"));
+
+            await().atMost(WAIT)
+                    .untilAsserted(() -> assertThat(get(http, "/overview"))
+                            .doesNotContain("heap-short", "queue-sends-refused", "subscriber-blocks"));
+            hooks.send("x", SendOptions.none().key("new"));
+            assertThat(hooks.size()).isEqualTo(messages + 1);
+        }
+    }
+
+    @Test
+    @Tag("gate")
     void tenantThatFillsTheHeapIsNamedEverywhereAndItsStoredKeysAreRecognized() throws Exception {
         try (RaftNode node = node().maxHeapBytes(16 * MIB).start();
                 HttpAdapter http =

@@ -44,6 +44,11 @@ final class MemberLoad implements NodeLoad {
     }
 
     @Override
+    public QueueUsage usage(String queue) {
+        return replica.usage(queue);
+    }
+
+    @Override
     public void report(Object server, ConnectionUsage usage) {
         reports.put(server, new Report(usage, clock.nanoTime()));
     }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.internal.command.RedriveProgress;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +46,7 @@ record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
         return switch (progress.state()) {
             case TARGET_FULL -> "the target queue is full: consume its messages, or raise its limit";
             case DISK_FULL -> "the leader or a majority of the nodes has a nearly full disk: free some space there";
-            case HEAP_FULL ->
-                "the target queue has used up its share of the heap: consume its messages, or give all nodes more heap";
+            case HEAP_FULL -> "the target queue has used up its share of the heap: " + QueueMetric.HEAP_REMEDY;
             case TARGET_DELETED -> "the target queue was deleted: start another redrive for the remaining messages";
             case ORIGIN_UNKNOWN ->
                 "some messages did not come from a source of this dead-letter queue: give them a destination";

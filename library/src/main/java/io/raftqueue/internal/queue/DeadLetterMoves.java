@@ -27,6 +27,7 @@ public final class DeadLetterMoves {
      * The dead letters that can be moved now, in id order.
      *
      * @param idSalt the queue's {@link QueueMetadata#idSaltText}
+     * @param needHeap whether the target will track some of them
      */
     public record Candidates(
             String queue,
@@ -35,7 +36,8 @@ public final class DeadLetterMoves {
             long readAtIndex,
             List<StoredMessage> messages,
             String idSalt,
-            String targetIdSalt) {
+            String targetIdSalt,
+            boolean needHeap) {
         public MoveDeadLetters command(List<Rewritten> prepared) {
             return new MoveDeadLetters(queue, queueUid, target, readAtIndex, prepared);
         }
@@ -79,6 +81,7 @@ public final class DeadLetterMoves {
         long tags = MessageTable.tag(StoredState.FAILED) | MessageTable.tag(StoredState.REJECTED);
         int skipped = 0;
         boolean leading = true;
+        boolean needHeap = target.settings().requiresTracking(false, 0, -1);
         HeldDeadLetters held = source.tracked.held();
         for (TrackedMessage message : source.tracked.from(tags, held.resume(target.setting(Setting.MAX_BYTES)))) {
             boolean isHeld = held.isHeld(message);
@@ -95,6 +98,7 @@ public final class DeadLetterMoves {
                 break;
             }
             messages.add(source.describe(message));
+            needHeap |= message.group != 0 || message.priority > 0 || message.tenant != Tenants.NONE;
             if (messages.size() == limit) {
                 break;
             }
@@ -108,7 +112,8 @@ public final class DeadLetterMoves {
                         appliedIndex,
                         messages,
                         source.metadata().idSaltText(),
-                        target.metadata().idSaltText());
+                        target.metadata().idSaltText(),
+                        needHeap);
     }
 
     static Result apply(MoveDeadLetters command, QueueData queue, BatchContext batch) {

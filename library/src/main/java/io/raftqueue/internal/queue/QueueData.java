@@ -205,6 +205,11 @@ final class QueueData {
         return tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
     }
 
+    /** Returns the heap bytes of the queue's labels and subscriptions. */
+    long labelHeapBytes() {
+        return labelBytes + (topic == null ? 0 : topic.heapBytes());
+    }
+
     long sent() {
         return range.count() + tracked.size() + counters.removed();
     }
@@ -599,10 +604,9 @@ final class QueueData {
                 + range.heapBytes()
                 + bodies.heapBytes()
                 + returnable.heapBytes()
-                + labelBytes
+                + labelHeapBytes()
                 + (tracked.tenants() == null ? 0 : Tenants.OBJECT_BYTES)
                 + (outcomes == null ? 0 : OutcomeTable.OBJECT_BYTES)
-                + (topic == null ? 0 : topic.heapBytes())
                 + redrives.heapBytes();
         for (PurgedMessages purge : purges) {
             bytes += purge.heapBytes();

@@ -333,6 +333,11 @@ public final class QueueState {
         return queues.sends().storedKeys(command.unwrap(), time);
     }
 
+    /** Whether an entry at this time would bring the expiry of the records of acks or sends nearer, or complete it. */
+    public boolean hasDueRecords(long clusterTime) {
+        return Math.min(queues.settled.nextDue(), queues.sends().recent.nextDue()) <= clusterTime;
+    }
+
     /** Returns the heap bytes of the records of settled deliveries, or 0 if there are none. */
     public long ackRecordBytes() {
         return queues.settled.isEmpty() ? 0 : queues.settled.heapBytes();

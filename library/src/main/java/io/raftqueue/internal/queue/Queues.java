@@ -190,11 +190,14 @@ final class Queues {
         return new QueueUsage(
                 queue.tracked.size(),
                 queue.tracked.progressValues(),
+                queue.tracked.deadCount(),
                 queue.indexedBytes,
                 queue.range().expiryHeapBytes(),
+                queue.labelHeapBytes(),
                 sends.keys.heapBytes(queue),
                 outcomes == null ? 0 : outcomes.indexedBytes,
                 queue.logBytes() + results,
+                queue.tracked.deadLogBytes(),
                 results,
                 queue.tracked.noteLogBytes());
     }

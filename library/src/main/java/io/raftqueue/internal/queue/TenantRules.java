@@ -129,16 +129,21 @@ final class TenantRules {
         }
         long messages = 0;
         long logBytes = 0;
+        boolean mostlyDead = false;
         if (name.equals(NO_NAME)) {
             messages = queue.tracked.size() - ofTenants;
             logBytes = queue.logBytes() - (tenants == null ? 0 : tenants.bytes.total());
+            long dead = queue.tracked.deadCount() - (tenants == null ? 0 : tenants.allDead());
+            mostlyDead = 2 * dead > messages + queue.range().count();
         } else if (tenants != null) {
             long tenant = tenants.names.find(name);
             messages = tenants.counts(tenant).messages + tenants.dead(tenant);
             logBytes = tenants.bytes.of(tenant);
+            mostlyDead = 2L * tenants.dead(tenant) > messages;
         }
         long heap = messages == 0 ? 0 : queue.indexedBytes / queue.tracked.size() * messages;
-        return new TenantUsage(heap + keys.heapBytes(queue, name), logBytes);
+        long keyHeap = keys.heapBytes(queue, name);
+        return new TenantUsage(heap + keyHeap, logBytes, keyHeap, mostlyDead);
     }
 
     /** See {@link QueueState#tenantCount}. */

@@ -153,6 +153,15 @@ final class TrackedMessages {
         return live.logBytes() + dead.logBytes();
     }
 
+    /** Returns the part of {@link #logBytes} that the dead letters take. */
+    long deadLogBytes() {
+        return dead.logBytes();
+    }
+
+    int deadCount() {
+        return dead.size();
+    }
+
     /** See {@link MessageTable#noteLogBytes}. */
     long noteLogBytes() {
         return live.noteLogBytes() + dead.noteLogBytes();

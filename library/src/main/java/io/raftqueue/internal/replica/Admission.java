@@ -80,9 +80,8 @@ final class Admission {
         if (disks.storageFull() && call.command().needsDiskSpace() && !isRetry(call)) {
             refuse(
                     call,
-                    new StorageFullException("not stored: "
-                            + disks.sendRejectionReason(env.self().name()) + capacity.disk.describeLargest()
-                            + "; takes still work; free some space there and retry"));
+                    capacity.disk.watermarkRejection(
+                            disks.sendRejectionReason(env.self().name())));
         } else {
             session.add(call);
         }

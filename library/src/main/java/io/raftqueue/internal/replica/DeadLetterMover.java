@@ -26,11 +26,14 @@ final class DeadLetterMover {
     private final SegmentedLog log;
     private final CurrentState state;
     private final LeaderDiskSpace diskSpace;
+    private final Capacity capacity;
     private final OwnCommand moving;
     private String lastQueue = "";
     private long checkedAt;
 
-    DeadLetterMover(SegmentedLog log, CurrentState state, LeaderDiskSpace diskSpace, OwnCommand moving) {
+    DeadLetterMover(
+            SegmentedLog log, CurrentState state, LeaderDiskSpace diskSpace, Capacity capacity, OwnCommand moving) {
+        this.capacity = capacity;
         this.log = log;
         this.state = state;
         this.diskSpace = diskSpace;
@@ -46,8 +49,19 @@ final class DeadLetterMover {
         DeadLetterMoves.Candidates found = state.get().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
         if (found != null && diskSpace.mayWriteBodies(now)) { // a move writes the bodies again
             lastQueue = found.queue();
-            moving.prepareAndSubmit(() -> read(found));
+            if (hasRoomFor(found)) {
+                moving.prepareAndSubmit(() -> read(found));
+            }
         }
+    }
+
+    /**
+     * Moves bypass admission. Without this check the source would stay small and be admitted until the target had taken the room of
+     * all other queues. Dead letters that stay count toward the share of their source.
+     */
+    private boolean hasRoomFor(DeadLetterMoves.Candidates found) {
+        return !capacity.disk.refusesSends(found.target())
+                && !(found.needHeap() && capacity.heap.refusesSends(found.target()));
     }
 
     private @Nullable Command read(DeadLetterMoves.Candidates found) {

@@ -90,6 +90,9 @@ final class LeaderMaintenance {
 
     private @Nullable String findDueQueue(long time) {
         String queue = state.get().findDueQueue(time);
-        return queue != null ? queue : state.get().findQueueWithExpiredKeys(time);
+        if (queue == null) {
+            queue = state.get().findQueueWithExpiredKeys(time);
+        }
+        return queue == null && heap.needsExpiryOfRecords(time) ? "any" : queue;
     }
 }

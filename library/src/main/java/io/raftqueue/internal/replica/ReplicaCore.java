@@ -130,7 +130,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 heap,
                 newOwnCommand(),
                 new LogCleaner(log, state, disk, newOwnCommand()),
-                new DeadLetterMover(log, state, diskSpace, newOwnCommand()),
+                new DeadLetterMover(log, state, diskSpace, capacity, newOwnCommand()),
                 new RedriveDriver(log, state, heap, diskSpace, wallClock, newOwnCommand()));
         this.reads = new LinearizableReads(
                 id -> consensus.readIndex(id, now),

@@ -3,7 +3,6 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.SnapshotPoint;
-import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.NoSpaceException;
@@ -32,9 +31,6 @@ final class SnapshotSchedule {
     private static final long EVERY_ENTRIES = 50_000;
 
     private static final long EVERY_BYTES = 64L << 20;
-
-    /** A snapshot moves the newest message locations to disk. Half of their limit is left for those that arrive meanwhile. */
-    private static final long EVERY_INDEX_BYTES = MemoryLimits.ofThisProcess().unstoredLogIndex() / 2;
 
     /** Loading this many bytes of a snapshot takes about as long as replaying an entry. */
     private static final long BYTES_PER_REPLAYED_ENTRY = 200;
@@ -108,7 +104,7 @@ final class SnapshotSchedule {
 
     /** A snapshot that failed has not shrunk the index, and must not be repeated after every entry. */
     private boolean isIndexDue() {
-        return log.unstoredIndexBytes() >= EVERY_INDEX_BYTES && lastIndex <= log.snapshotIndex();
+        return images.isIndexLarge() && lastIndex <= log.snapshotIndex();
     }
 
     /** Writes a snapshot of the applied state, unless the latest one is up to date. */

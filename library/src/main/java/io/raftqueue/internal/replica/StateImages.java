@@ -1,6 +1,5 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.StateImage;
 import io.raftqueue.internal.replica.capacity.HeapCapacity;
@@ -13,10 +12,6 @@ import java.util.function.BiConsumer;
  * the Raft thread.
  */
 final class StateImages {
-    /** The message locations on the heap also grow until a snapshot is written. */
-    private static final long MAX_UNSTORED_INDEX_BYTES =
-            MemoryLimits.ofThisProcess().unstoredLogIndex();
-
     private final Environment env;
     private final CurrentState state;
     private final HeapCapacity heap;
@@ -44,10 +39,15 @@ final class StateImages {
         open--;
     }
 
-    /** Whether nothing may be applied until the images are closed. */
+    /** Whether a snapshot should move the newest message locations to disk. Half of their limit is left for those that arrive meanwhile. */
+    boolean isIndexLarge() {
+        return env.log().unstoredIndexBytes() >= heap.unstoredIndexLimit() / 2;
+    }
+
+    /** Whether nothing may be applied until the images are closed. The message locations also grow until a snapshot is written. */
     boolean exhaustHeap() {
         return open > 0
-                && (env.log().unstoredIndexBytes() > MAX_UNSTORED_INDEX_BYTES
+                && (env.log().unstoredIndexBytes() > heap.unstoredIndexLimit()
                         || !heap.hasRoomForCopies(state.get().copiedBytes() - copiedBefore));
     }
 

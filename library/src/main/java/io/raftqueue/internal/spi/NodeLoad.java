@@ -1,5 +1,6 @@
 package io.raftqueue.internal.spi;
 
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.heap.ConnectionUsage;
 import io.raftqueue.internal.text.Shortage;
 import java.util.List;
@@ -38,6 +39,11 @@ public interface NodeLoad {
     }
 
     OfQueue of(String queue);
+
+    /** Returns the parts of what a queue uses, or {@link QueueUsage#NONE} if they are unknown. */
+    default QueueUsage usage(String queue) {
+        return QueueUsage.NONE;
+    }
 
     /** Returns the limits that are nearly reached, those that refuse requests first. */
     List<Shortage> shortages();

@@ -2,6 +2,7 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.RateLimit;
+import io.raftqueue.internal.text.UsagePart;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +19,10 @@ public record QueueMetric(String name, String description, Reader reader) {
         double read(QueueStats queue, @Nullable InternalNode node);
     }
 
-    /** What helps a queue that has used up its share of the heap. */
+    /** For texts that do not know what fills the share of a queue, and so must not advise deleting anything. */
     public static final String HEAP_REMEDY =
-            "resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap";
+            "resume or add consumers, requeue dead letters, shorten deduplicationWindow if keys take" + " the most, or "
+                    + UsagePart.MORE_HEAP + "; the node's log names the largest part";
 
     public static final List<QueueMetric> ALL = List.of(
             queue("depth", "Ready messages: if it grows, consumers are too slow or not running", QueueStats::depth),
@@ -111,7 +113,7 @@ public record QueueMetric(String name, String description, Reader reader) {
             load(
                     "disk_refused",
                     "1 if this node refuses sends to the queue because it has used up its share of the disk: "
-                            + "consume or purge its messages, or delete its dead letters",
+                            + "\"queue status\" names what takes the most and its remedy; or " + UsagePart.MORE_DISK,
                     load -> load.diskRefused() ? 1 : 0),
             queue(
                     "rate_limit",

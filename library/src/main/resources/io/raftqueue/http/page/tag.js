@@ -6,11 +6,11 @@ import {count} from './format.js';
 /** Returns why the node refuses requests of this queue for lack of heap or disk space, with the remedy, or null. */
 export function capacityRefusal(queue) {
   if (queue.diskRefused) {
-    return 'This queue has used up its share of the disk, so sends are refused. Consume or purge its messages, delete its dead letters, or free some space.';
+    return 'This queue has used up its share of the disk, so sends are refused. The overview names what takes the most, and its remedy.';
   }
   const refused = [queue.leasesRefused && 'new leases', queue.sendsRefused && 'sends with a delay, group, priority, name, tenant or key'].filter(Boolean);
   return refused.length === 0 ? null : `This queue has used up its share of the heap, so ${refused.join(', and ')} are refused. `
-    + 'Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap.';
+    + 'The overview names what takes the most, and its remedy.';
 }
 
 const topicTrouble = topic => topic?.blocking.length ? `topic blocked by ${topic.blocking[0]}`

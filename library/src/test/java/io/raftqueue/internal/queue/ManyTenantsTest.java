@@ -152,7 +152,8 @@ class ManyTenantsTest {
         long disk = node.state.usage("q").disk() / 60;
         Map.of("a", 30, "b", 20, TenantRules.NO_NAME, 10, "unknown", 0)
                 .forEach((tenant, count) -> assertThat(node.state.usage("q", tenant))
-                        .isEqualTo(new TenantUsage(count * each, count * disk)));
+                        .extracting(TenantUsage::heap, TenantUsage::disk)
+                        .containsExactly(count * each, count * disk));
 
         node.apply(new Command.Purge("q"));
         assertThat(node.state.usage("q", "a").disk()).isEqualTo(30 * disk);

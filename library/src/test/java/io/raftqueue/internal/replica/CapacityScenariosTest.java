@@ -14,6 +14,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.MessageBody;
@@ -26,6 +27,7 @@ import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.capacity.Growth;
+import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.Shortage;
 import java.nio.ByteBuffer;
@@ -34,6 +36,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -134,7 +137,7 @@ class CapacityScenariosTest {
 
         scenario.nodes.members.forEach(member -> member.disk.capacity(WATERMARK));
         scenario.advance(2);
-        assertThat(refusal(keyed(1))).hasMessageContainingAll("nearly full disks", "queue q takes");
+        assertThat(refusal(keyed(1))).hasMessageContainingAll("nearly full disks", "The largest user is queue q,");
         assertThat(sends.stream().map(this::apply)).isEqualTo(answers);
     }
 
@@ -427,6 +430,84 @@ class CapacityScenariosTest {
                         .extracting(Shortage::description)
                         .asString()
                         .contains(": " + culprit));
+    }
+
+    /** Only entries expire such records, and the alert for the heap advises waiting for that. */
+    @Test
+    @Tag("gate")
+    void anIdleClusterExpiresTheRecordsThatFillItsHeap() {
+        var single = new NodeScenario(1);
+        SimulatedMember node = single.leader();
+        single.nodes.crash(node, false);
+        node.heapBytes = SMALL_HEAP / 2;
+        single.nodes.start(node);
+        single.within(30, () -> single.leaderOrNull() != null);
+        single.advance(2);
+        single.awaitResult(submit(node, new Command.Configure("q", 0, 0)));
+        HeapCapacity heap = node.core.capacity.heap;
+        for (int i = 0; heap.shortage() == null; i++) {
+            var send = new SendEach(
+                    "q",
+                    List.of(new OutgoingMessage(body(8, null, null), -1, -1)),
+                    new SendingCommand.SendMode(true, true, "id" + i));
+            single.awaitResult(submit(node, send));
+            single.awaitResult(submit(node, new Command.Purge("q")));
+        }
+        assertThat(heap.shortage().remedy()).startsWith("Wait");
+
+        single.advance(610);
+
+        assertThat(heap.shortage()).isNull();
+    }
+
+    /** The plain sends of a member are limited by the smallest heap, so its own large heap must not delay its snapshots. */
+    @Test
+    void snapshotsKeepTheIndexOfTheLogWithinTheLimitOfTheSmallestVoter() {
+        restart(scenario.followers().get(0), SMALL_HEAP);
+
+        for (int i = 0; i < 150; i++) {
+            var sends = IntStream.range(0, 40)
+                    .mapToObj(n -> new SendingCommand.TargetedSend("q" + n % 4, body(8, null, null)))
+                    .toList();
+            assertThat(refusal(new SendingCommand.SendMany("q0", sends)))
+                    .as("send %d", i)
+                    .isNull();
+            assertThat(scenario.leader().core.log.unstoredIndexBytes()).isLessThan(SMALL_HEAP / 16);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void deadLettersStayInTheirQueueWhileTheDeadLetterQueueHasUsedUpItsShare() {
+        useSmallDisks();
+        apply(new Command.Configure("dead", 0, 0));
+        apply(new Command.Configure(
+                "q",
+                Map.of(),
+                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(new Command.Send("neighbor", body(2_000, null, null)));
+
+        for (int refusals = 0; refusals < 3; ) {
+            if (refusal(new Command.Send("q", body(20_000, null, null))) != null) {
+                refusals++;
+                scenario.advance(1);
+                continue;
+            }
+            refusals = 0;
+            var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7));
+            var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
+            apply(new DeliveryCommand.Nack(
+                    "q", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, 0, null));
+            IntStream.range(0, 10).forEach(step -> scenario.step());
+        }
+
+        Supplier<Integer> unmoved =
+                () -> scenario.leader().core.state.get().stats("q").deliveries().dead();
+        assertThat(unmoved.get()).isPositive();
+        assertThat(refusal(new Command.Send("neighbor", body(1_000, null, null))))
+                .isNull();
+        apply(new Command.Purge("dead"));
+        scenario.within(20, () -> unmoved.get() == 0);
     }
 
     private void useSmallDisks() {

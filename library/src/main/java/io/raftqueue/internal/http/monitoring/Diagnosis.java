@@ -25,7 +25,8 @@ record Diagnosis(
         MISSING,
         OTHER_KIND,
         FULL,
-        TOO_LARGE
+        TOO_LARGE,
+        SHARE_USED_UP
     }
 
     /**

@@ -86,6 +86,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
                         : history.idleTime(queue),
                 diagnostics::of,
                 this::refusesSends,
+                node.load()::usage,
                 topics));
         issues.addAll(QueueHealth.ofDeadLetterQueues(
                 queues,

@@ -223,6 +223,8 @@ public final class QueueDiagnostics {
             return Diagnosis.Unmovable.MISSING;
         } else if (target.settings().isFifo() != source.settings().isFifo()) {
             return Diagnosis.Unmovable.OTHER_KIND;
+        } else if (node.refusesSends(name) || node.load().of(name).diskRefused()) {
+            return Diagnosis.Unmovable.SHARE_USED_UP;
         }
         Observed known = observed.get(queue.name());
         if (known != null && target.maxBytes() > 0 && known.nextMoveBytes > target.maxBytes() && !target.isFull()) {

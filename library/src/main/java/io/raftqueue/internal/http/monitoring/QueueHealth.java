@@ -3,7 +3,8 @@ package io.raftqueue.internal.http.monitoring;
 import io.raftqueue.MessageState;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RateLimit;
-import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.text.UsagePart;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,35 +33,42 @@ final class QueueHealth {
      *
      * @param idleTime returns how long a queue has not delivered a message
      * @param sendsRefused whether sends to a queue are refused for lack of heap
+     * @param usage returns what a queue takes of the heap, which decides the remedy
      */
     static List<HealthIssue> of(
             List<QueueStats> queues,
             Function<QueueStats, Duration> idleTime,
             Function<QueueStats, Diagnosis> diagnosis,
             Predicate<QueueStats> sendsRefused,
+            Function<String, QueueUsage> usage,
             TopicHealth topics) {
         var found = new ArrayList<HealthIssue>();
         var stopped = AffectedQueues.of(
                 queues.stream().filter(QueueStats::leasesRefused).toList(), QueueHealth::messages);
         if (stopped.any()) {
+            UsagePart part = usage.apply(stopped.first().get(0)).largestPartForLeases();
             found.add(stopped.issue(
                     "leases-refused",
                     true,
-                    "Leases are refused on " + stopped.names() + ": " + heapCause(stopped)
+                    "Leases are refused on " + stopped.names() + ": " + heapCause(stopped, part)
                             + ", so workers get only retries",
-                    heapRemedy(stopped)));
+                    heapRemedy(stopped, part)));
         }
-        var refusing = AffectedQueues.of(queues.stream().filter(sendsRefused).toList(), QueueHealth::messages);
+        var refusing = AffectedQueues.of(
+                queues.stream().filter(sendsRefused).toList(),
+                queue -> usage.apply(queue.name()).chargedHeap());
         if (refusing.any()) {
+            UsagePart part =
+                    UsagePart.largest(usage.apply(refusing.first().get(0)).heapParts());
             found.add(refusing.issue(
                     "queue-sends-refused",
                     true,
                     "Sends with a delay, group, priority, name, tenant or key are refused on " + refusing.names() + ": "
-                            + heapCause(refusing),
-                    heapRemedy(refusing)));
+                            + heapCause(refusing, part),
+                    heapRemedy(refusing, part)));
         }
-        found.addAll(diagnosed(queues, diagnosis));
-        found.addAll(topics.issues());
+        found.addAll(diagnosed(queues, diagnosis, usage));
+        found.addAll(topics.issues(usage));
         var full = AffectedQueues.of(
                 queues.stream()
                         .filter(queue -> isFull(queue) && !topics.coversFull(queue))
@@ -179,14 +187,18 @@ final class QueueHealth {
         return queue.depth() + queue.leased() + queue.delayed() + queue.dead();
     }
 
-    private static String heapCause(AffectedQueues queues) {
-        return (queues.first().size() == 1 ? "it has used up its share" : "they have used up their shares")
-                + " of the heap, with " + queues.count("message");
+    /** @param part the largest of the first queue */
+    private static String heapCause(AffectedQueues queues, UsagePart part) {
+        return (queues.first().size() == 1
+                        ? "it has used up its share of the heap,"
+                        : "they have used up their shares of the heap, "
+                                + queues.first().get(0))
+                + " mostly with " + part.noun();
     }
 
-    private static String heapRemedy(AffectedQueues queues) {
-        return "To free heap, " + QueueMetric.HEAP_REMEDY + ". \"queue errors "
-                + queues.first().get(0) + "\" shows why its messages failed.";
+    private static String heapRemedy(AffectedQueues queues, UsagePart part) {
+        return part.remedyOr(UsagePart.MORE_HEAP) + "."
+                + (part == UsagePart.DEAD_LETTERS ? " " + seeErrors(queues) : "");
     }
 
     private static HealthIssue unmovable(QueueStats queue, Diagnosis.Unmovable cause) {
@@ -196,12 +208,14 @@ final class QueueHealth {
             case OTHER_KIND -> "only one of the two is an SQS FIFO queue";
             case FULL -> "that queue is full";
             case TOO_LARGE -> "the first is larger than its maxBytes";
+            case SHARE_USED_UP -> "that queue has used up its share of the heap or the disk";
         };
         String remedy = switch (cause) {
             case MISSING -> "Create it";
             case OTHER_KIND -> "Recreate it as the same kind";
             case FULL -> "Consume its messages or raise its limits";
             case TOO_LARGE -> "Raise that limit";
+            case SHARE_USED_UP -> "Consume its messages";
         };
         return new HealthIssue(
                 "dead-letters-not-moved",
@@ -219,7 +233,8 @@ final class QueueHealth {
     }
 
     /** Each of these issues quotes an error or a target, so it is about one queue. The longest queues come first. */
-    private static List<HealthIssue> diagnosed(List<QueueStats> queues, Function<QueueStats, Diagnosis> diagnoses) {
+    private static List<HealthIssue> diagnosed(
+            List<QueueStats> queues, Function<QueueStats, Diagnosis> diagnoses, Function<String, QueueUsage> usage) {
         var found = new ArrayList<HealthIssue>();
         for (QueueStats queue : queues.stream()
                 .filter(each -> !diagnoses.apply(each).equals(Diagnosis.HEALTHY))
@@ -236,7 +251,7 @@ final class QueueHealth {
                 found.add(blocked(queue, diagnosis.blocker()));
             }
             if (diagnosis.tenants().refused() != null) {
-                found.add(tenantRefused(queue, diagnosis.tenants().refused()));
+                found.add(tenantRefused(queue, diagnosis.tenants().refused(), usage.apply(queue.name())));
             }
             if (diagnosis.unmovable() != null) {
                 found.add(unmovable(queue, diagnosis.unmovable()));
@@ -255,13 +270,19 @@ final class QueueHealth {
     }
 
     /** Not critical: the limit does what it is for, and the other tenants are served. */
-    private static HealthIssue tenantRefused(QueueStats queue, String tenant) {
+    private static HealthIssue tenantRefused(QueueStats queue, TenantLimits.Refused tenant, QueueUsage usage) {
+        // The parts of the queue stand for those of its largest tenant.
+        String remedy = switch (tenant.limit()) {
+            case MAX_MESSAGES -> "Add consumers, purge the tenant, or raise tenantMaxMessages";
+            case HEAP -> UsagePart.largest(usage.heapParts()).remedyOr(UsagePart.MORE_HEAP);
+            case DISK -> UsagePart.largest(usage.diskParts()).remedyOr(UsagePart.MORE_DISK);
+        };
         return new HealthIssue(
                 "tenant-full",
                 false,
-                queue.name() + " refuses sends of " + tenant,
-                "Other tenants can still send. Add consumers, purge the tenant, or give it more room. \"queue tenants "
-                        + queue.name() + "\" lists the largest.",
+                queue.name() + " refuses sends of " + tenant.description(),
+                "Other tenants can still send. " + remedy + ". \"queue tenants " + queue.name()
+                        + "\" lists the largest.",
                 List.of(queue.name()),
                 0);
     }

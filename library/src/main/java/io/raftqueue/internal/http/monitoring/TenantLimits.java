@@ -11,12 +11,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The limits that the tenants of a queue have reached. Each text names the largest such tenant.
  *
- * @param refused whose sends are refused and why, such as {@code tenant acme, which has reached tenantMaxMessages=9}, or null
+ * @param refused whose sends are refused and why, or null
  * @param throttled the limit for which messages wait, such as {@code tenantMaxLeased=4 for tenant acme}, or null
  * @param allThrottled whether all available messages wait for such a limit, so that consumers are idle
  */
-record TenantLimits(@Nullable String refused, @Nullable String throttled, boolean allThrottled) {
+record TenantLimits(@Nullable Refused refused, @Nullable String throttled, boolean allThrottled) {
     static final TenantLimits NONE = new TenantLimits(null, null, false);
+
+    enum Limit {
+        MAX_MESSAGES,
+        HEAP,
+        DISK
+    }
+
+    /** @param description such as {@code tenant acme, which has reached tenantMaxMessages=9} */
+    record Refused(Limit limit, String description) {}
 
     /** @param heapFull whether the whole queue has used up its share of the heap, which is reported on its own */
     static TenantLimits of(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
@@ -33,15 +42,17 @@ record TenantLimits(@Nullable String refused, @Nullable String throttled, boolea
                 || queue.settings().get(Setting.TENANT_MAX_MESSAGES) > 0;
     }
 
-    private static @Nullable String refused(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
+    private static @Nullable Refused refused(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
         for (TenantStats tenant : largest) {
             if (tenant.isAt(TenantStats.AT_MAX_MESSAGES)) {
-                return "tenant " + tenant.name() + ", which has reached tenantMaxMessages="
-                        + queue.settings().get(Setting.TENANT_MAX_MESSAGES);
+                return new Refused(
+                        Limit.MAX_MESSAGES,
+                        "tenant " + tenant.name() + ", which has reached tenantMaxMessages="
+                                + queue.settings().get(Setting.TENANT_MAX_MESSAGES));
             } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT) && !heapFull) {
-                return "tenant " + tenant.name() + ", which has used up its share of the heap";
+                return new Refused(Limit.HEAP, "tenant " + tenant.name() + ", which has used up its share of the heap");
             } else if (tenant.isAt(TenantStats.AT_DISK_LIMIT)) {
-                return "tenant " + tenant.name() + ", which has used up its share of the disk";
+                return new Refused(Limit.DISK, "tenant " + tenant.name() + ", which has used up its share of the disk");
             }
         }
         return null;

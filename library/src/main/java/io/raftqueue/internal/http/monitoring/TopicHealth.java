@@ -1,10 +1,12 @@
 package io.raftqueue.internal.http.monitoring;
 
 import io.raftqueue.QueueStats;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.text.UsagePart;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /** The topics among some queues, and the health issues of their subscribers. */
 final class TopicHealth {
@@ -57,11 +60,11 @@ final class TopicHealth {
     }
 
     /** Returns an issue for each of the first subscribers that block, then for those that drop, and for consumed or paused topics. */
-    List<HealthIssue> issues() {
+    List<HealthIssue> issues(Function<String, QueueUsage> usage) {
         var found = new ArrayList<HealthIssue>();
         byTopic.forEach((topic, subscribers) -> subscribers.stream()
                 .filter(subscriber -> subscriber.blocks() || subscriber.drops())
-                .forEach(subscriber -> found.add(issue(topic, subscriber))));
+                .forEach(subscriber -> found.add(issue(topic, subscriber, usage))));
         found.sort(Comparator.comparing(issue -> !issue.critical()));
         if (found.size() > MAX_ISSUES) {
             int more = found.size() - MAX_ISSUES;
@@ -112,14 +115,16 @@ final class TopicHealth {
         return new HealthIssue(kind, false, description, "Queue " + warning + ".", List.of(topic), 0);
     }
 
-    private static HealthIssue issue(String topic, SubscriberReport subscriber) {
+    private static HealthIssue issue(String topic, SubscriberReport subscriber, Function<String, QueueUsage> usage) {
         String queue = subscriber.stats().queue();
         String remedy = "Consume or purge its messages, or raise its limits (\"queue set " + queue + "\").";
         String description = "Subscriber " + queue + " is full, and ";
         if (subscriber.heapFull()) {
             description = "Subscriber " + queue + " has used up its share of the heap, and blocks those sends to topic "
                     + topic + " that need heap";
-            remedy = "Consume or purge its messages, unsubscribe it, or give all nodes more heap.";
+            remedy = UsagePart.largest(usage.apply(queue).heapParts())
+                            .remedyOr("unsubscribe it, or " + UsagePart.MORE_HEAP)
+                    + ".";
         } else if (subscriber.blocks()) {
             description += "blocks sends to topic " + topic;
             remedy += " With dropWhenFull, it would miss messages instead: "

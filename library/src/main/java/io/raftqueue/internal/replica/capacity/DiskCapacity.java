@@ -1,8 +1,6 @@
 package io.raftqueue.internal.replica.capacity;
 
-import io.raftqueue.ErrorCause;
-import io.raftqueue.ErrorCode;
-import io.raftqueue.StorageFullException;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
@@ -15,6 +13,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.Shortage;
+import io.raftqueue.internal.text.UsagePart;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +44,7 @@ public final class DiskCapacity {
 
     private final QueueUsages usages;
     private final Shares shares;
+    private final ShortageTexts texts;
     private final Map<UUID, Sample> samples = new HashMap<>();
     private List<UUID> voters = List.of();
     private long appliedBytes;
@@ -61,6 +61,7 @@ public final class DiskCapacity {
     public DiskCapacity(QueueUsages usages, LongSupplier nanoTime) {
         this.usages = usages;
         this.shares = new Shares(new Disk(), ShareRule.TENANTS_ON_DISK, usages, nanoTime);
+        this.texts = new ShortageTexts(shares, UsagePart.MORE_DISK);
     }
 
     private final class Disk implements Shares.Resource {
@@ -72,6 +73,16 @@ public final class DiskCapacity {
         @Override
         public long heldBy(TenantUsage tenant) {
             return tenant.disk();
+        }
+
+        @Override
+        public Map<UsagePart, Long> partsOf(QueueUsage queue) {
+            return queue.diskParts();
+        }
+
+        @Override
+        public Map<UsagePart, Long> partsOf(TenantUsage tenant) {
+            return tenant.diskParts();
         }
 
         @Override
@@ -259,37 +270,53 @@ public final class DiskCapacity {
     }
 
     /** Returns the exception that rejects this command, or null if there is capacity. */
-    public @Nullable StorageFullException rejection(Command command, Growth growth) {
+    public @Nullable RaftQueueException rejection(Command command, Growth growth) {
         if (command.unwrap() instanceof StoreProgress progress
                 && refusesNotes(progress.queue(), progress.value().size())) {
-            return new StorageFullException(
-                    ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, progress.queue()),
-                    "not stored: the progress and the error texts of queue " + progress.queue()
-                            + " have used up a share of the disk: they take "
-                            + ByteText.of(usages.of(progress.queue()).noteDisk())
-                            + ". Finish or purge its jobs, delete its dead letters, or free some space");
+            QueueUsage held = usages.of(progress.queue());
+            var queue = new Shares.Holding(progress.queue(), held.disk());
+            UsagePart owners =
+                    2L * held.deadLetters() > held.trackedMessages() ? UsagePart.DEAD_LETTERS : UsagePart.MESSAGES;
+            return texts.refusal(CapacityRefusal.NOTES, queue, new Usage(held.noteDisk(), owners), 0, describeTotals());
         }
         Shares.Holding excess =
                 shares.excess(command.queue(), growth.disk, command.unwrap() instanceof SendingCommand.AckAndSend);
         if (excess == null) {
             return null;
         }
-        String figures =
-                shares.describeLarger(excess) + ", and " + ByteText.of(remaining) + " are left above the watermark. ";
+        long requestBytes = shares.reducibleBytes(command, growth.disk);
         if (shares.isVictim(excess, growth.disk)) {
-            return new StorageFullException("not stored: the disks have no room for this request: " + excess.describe()
-                    + figures + "Takes still work; free some space and retry");
+            return texts.refusal(CapacityRefusal.NO_DISK, excess, null, requestBytes, describeTotals());
         }
-        String queue = excess.user().queue();
-        String tenant = excess.user().tenant();
-        return new StorageFullException(
-                tenant == null
-                        ? ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, queue)
-                        : ErrorCause.of(ErrorCode.TENANT_DISK_FULL, queue, tenant.isEmpty() ? null : tenant),
-                "not stored: " + excess.name() + " has used up its share of the disk: it takes "
-                        + ByteText.of(excess.bytes())
-                        + " with its dead letters" + figures + "Smaller " + (tenant == null ? "queues" : "tenants")
-                        + " can still send. Consume or purge its messages, delete its dead letters, or free some space");
+        return texts.refusal(
+                excess.user().tenant() == null ? CapacityRefusal.QUEUE_DISK : CapacityRefusal.TENANT_DISK,
+                excess,
+                shares.usageOf(excess),
+                requestBytes,
+                describeTotals());
+    }
+
+    /**
+     * Returns the exception for a send while the disks are at their watermark.
+     *
+     * @param reason names the members that lack space
+     */
+    public RaftQueueException watermarkRejection(String reason) {
+        Shares.Holding largest =
+                holdsLittle() ? null : shares.largest().stream().findFirst().orElse(null);
+        return texts.refusal(
+                CapacityRefusal.WATERMARK,
+                null,
+                reason,
+                "All queues take " + ByteText.of(used()),
+                largest == null ? UsagePart.OTHER_FILES : null,
+                largest);
+    }
+
+    /** The size of the other files is unknown. If they have filled the disk, the size of the log stands for it. */
+    private ShortageTexts.Totals describeTotals() {
+        return new ShortageTexts.Totals(
+                "the disk", used(), limit(), new Usage(holdsLittle() ? logBytes : 0, UsagePart.OTHER_FILES));
     }
 
     /** Counts what an admitted command will add, until {@link #release}. */
@@ -303,26 +330,9 @@ public final class DiskCapacity {
         shares.addPending(-growth.noteBytes);
     }
 
-    /** Returns a clause that names the largest user, or nothing if the queues are not what fills the disk. */
-    public String describeLargest() {
-        return holdsLittle()
-                ? ""
-                : shares.largest().stream()
-                        .findFirst()
-                        .map(first -> "; " + first.describe() + ", the most")
-                        .orElse("");
-    }
-
     /** Returns a description for operators, or null while enough space is left. */
     public @Nullable Shortage shortage() {
-        return holdsLittle()
-                ? null
-                : shares.shortage(
-                        "disk",
-                        used(),
-                        limit(),
-                        "",
-                        "Consume or purge their messages, delete dead letters, shorten keepOutcomes, or free some space.");
+        return holdsLittle() ? null : texts.shortage("disk", describeTotals(), "");
     }
 
     /** Whether the queues are small even beside the log, so that other files must have filled the disk. */

@@ -1,9 +1,5 @@
 package io.raftqueue.internal.replica.capacity;
 
-import io.raftqueue.ErrorCause;
-import io.raftqueue.ErrorCode;
-import io.raftqueue.MessageTooLargeException;
-import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.command.ClientCommand;
@@ -23,10 +19,12 @@ import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.text.ByteText;
-import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.text.Shortage;
+import io.raftqueue.internal.text.UsagePart;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -70,9 +68,6 @@ public final class HeapCapacity implements AutoCloseable {
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private static final String REMEDY = "It recovers as its messages are acknowledged and its keys expire; or requeue"
-            + " or delete its dead letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
-
     /** Users may have configured this logger under the name that earlier releases gave it. */
     private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.internal.replica.call.HeapCapacity");
 
@@ -80,6 +75,7 @@ public final class HeapCapacity implements AutoCloseable {
     private final MemoryLimits ownLimits;
     private final QueueUsages usages;
     private final Shares shares;
+    private final ShortageTexts texts;
     private final LongSupplier nanoTime;
 
     private final HeapShare state;
@@ -102,7 +98,7 @@ public final class HeapCapacity implements AutoCloseable {
     /** Null if that is this node. */
     private @Nullable String smallestVoter;
 
-    /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
+    /** Whether the JVM's heap is nearly full, and the content of the queues takes a significant part of it. */
     private boolean heapShort;
 
     private long nextCollection;
@@ -113,6 +109,7 @@ public final class HeapCapacity implements AutoCloseable {
     public HeapCapacity(HeapBudget budget, QueueUsages usages, LongSupplier nanoTime) {
         this.usages = usages;
         this.shares = new Shares(new Heap(), ShareRule.TENANTS_ON_HEAP, usages, nanoTime);
+        this.texts = new ShortageTexts(shares, UsagePart.MORE_HEAP);
         this.ownLimits = budget.limits();
         this.nanoTime = nanoTime;
         this.nextCollection = nanoTime.getAsLong();
@@ -132,7 +129,7 @@ public final class HeapCapacity implements AutoCloseable {
         QueueState now = usages.state();
         usages.measure();
         usage = now.heapUsage();
-        state.add(charged(usage.ofQueues() + usage.shared()) + usage.fixed() + logIndexBytes - state.used());
+        state.add(contentBytes() + usage.fixed() + logIndexBytes - state.used());
         outcomes.add(now.outcomeBudget().heapBytes() - outcomes.used());
         shares.onMeasured();
         largestPlainSend = isIndexPlentiful() && !limitsExpiryTimes() ? largestBatch() : 0;
@@ -168,8 +165,16 @@ public final class HeapCapacity implements AutoCloseable {
                 : recordsToForget(now);
     }
 
+    /**
+     * Whether the leader should append an entry only to expire the records that make retries safe. Any entry expires some, so an
+     * idle cluster keeps them until their heap matters.
+     */
+    public boolean needsExpiryOfRecords(long clusterTime) {
+        return used() >= limit() / 2 && usages.state().hasDueRecords(clusterTime);
+    }
+
     private boolean isNearlyFull() {
-        return state.used() > limitBelow(unpromisedCeiling(), true);
+        return state.used() > limitFor(true);
     }
 
     private @Nullable ForgetRecords recordsToForget(QueueState now) {
@@ -189,12 +194,25 @@ public final class HeapCapacity implements AutoCloseable {
         shares.forgetOldRefusals();
         measure();
         heapShort =
-                state.used() > ownLimits.stateInShortHeap() && state.budget().isHeapShort();
+                contentBytes() > ownLimits.stateInShortHeap() && state.budget().isHeapShort();
+    }
+
+    /** Returns the heap of the messages, keys and records, which is all that refusing sends can keep from growing. */
+    private long contentBytes() {
+        return charged(usage.ofQueues() + usage.shared());
     }
 
     /** Sets the heap bytes of the log's index, which count from the next measurement on. */
     public void setLogIndexBytes(long bytes) {
         logIndexBytes = bytes;
+    }
+
+    /**
+     * Returns how much heap the locations of the messages since the last snapshot may take. They count toward the limits of the
+     * smallest voter, however large this node's JVM is.
+     */
+    public long unstoredIndexLimit() {
+        return limits.unstoredLogIndex();
     }
 
     /** Sets the voter with the smallest heap. This node's own heap applies if it is no larger. */
@@ -216,13 +234,13 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Returns the bytes from which the largest queues are refused. Thread-safe. */
     public long limit() {
-        return limitBelow(unpromisedCeiling(), false);
+        return limitFor(false);
     }
 
     /** Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain. */
-    private long limitBelow(long ceiling, boolean drains) {
+    private long limitFor(boolean drains) {
         long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        return Math.max(0, Math.min(limit, ceiling - limits.heap() / MIN_RESERVE_DIVISOR));
+        return Math.max(0, Math.min(limit, unpromisedCeiling() - limits.heap() / MIN_RESERVE_DIVISOR));
     }
 
     /** Returns the part of {@link #used} that is only reserved for snapshots. */
@@ -243,6 +261,16 @@ public final class HeapCapacity implements AutoCloseable {
         @Override
         public long heldBy(TenantUsage tenant) {
             return charged(tenant.heap());
+        }
+
+        @Override
+        public Map<UsagePart, Long> partsOf(QueueUsage queue) {
+            return queue.heapParts();
+        }
+
+        @Override
+        public Map<UsagePart, Long> partsOf(TenantUsage tenant) {
+            return tenant.heapParts();
         }
 
         @Override
@@ -271,7 +299,15 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     private long roomOfQueues(long held, long pending, ShareRule.Claim claim, boolean drains) {
-        return roomBelow(unpromisedCeiling(), held, pending, claim, drains);
+        long capacity = limits.stateWithReserve();
+        long used = state.used() + pending;
+        var pool = new ShareRule.Pool(
+                capacity,
+                capacity - used,
+                capacity - unpromisedCeiling(),
+                limitFor(drains) - used,
+                charged(usage.shared()));
+        return ShareRule.QUEUES_ON_HEAP.room(held, pool, claim);
     }
 
     /**
@@ -281,18 +317,6 @@ public final class HeapCapacity implements AutoCloseable {
     private long unpromisedCeiling() {
         long forContent = Math.max(0, limits.stateWithReserve() - usage.fixed());
         return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
-    }
-
-    private long roomBelow(long ceiling, long held, long pending, ShareRule.Claim claim, boolean drains) {
-        long capacity = limits.stateWithReserve();
-        long used = state.used() + pending;
-        var pool = new ShareRule.Pool(
-                capacity,
-                capacity - used,
-                capacity - ceiling,
-                limitBelow(ceiling, drains) - used,
-                charged(usage.shared()));
-        return ShareRule.QUEUES_ON_HEAP.room(held, pool, claim);
     }
 
     /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
@@ -388,24 +412,30 @@ public final class HeapCapacity implements AutoCloseable {
         } else if (command instanceof StoreProgress progress) {
             return progressRejection(progress);
         } else if (growth.disk.bytes > largestBatch()) {
-            return new MessageTooLargeException("not applied: " + heapName() + ", accepts at most " + largestBatch()
-                    + " bytes at once: split the batch, or give that node more heap");
+            return texts.refusal(
+                    CapacityRefusal.LARGE_BATCH,
+                    null,
+                    heapName(),
+                    "It accepts at most " + largestBatch() + " bytes at once",
+                    UsagePart.REQUESTS,
+                    null);
         }
         boolean drains = command instanceof SendingCommand.AckAndSend;
         growth.addTables(this::needsTables);
         Shares.Holding excess = shares.excess(command.queue(), growth.heap, drains);
         if (excess != null) {
-            return sendRejection(excess, growth.heap);
+            return sendRejection(command, excess, growth.heap, drains);
         } else if (growth.bytes() > 0 && heapShort && !drains && isHeapStillShort()) {
-            return new OverloadedException(
-                    ErrorCause.of(ErrorCode.HEAP_FULL),
-                    "not stored: the heap of this JVM is nearly full after garbage collection;"
-                            + " tracked messages and idempotency keys take " + ByteText.of(state.used())
-                            + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
-                            + " the application's own memory, or give it more heap");
+            return texts.refusal(
+                    CapacityRefusal.JVM_HEAP,
+                    null,
+                    "",
+                    "Tracked messages and idempotency keys take " + ByteText.of(contentBytes()) + " of it",
+                    UsagePart.APPLICATION,
+                    null);
         }
-        OverloadedException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
-        OverloadedException ofExpiries = ofCreation != null ? ofCreation : expiryRejection(growth.disk);
+        RaftQueueException ofCreation = growth.newQueues.isEmpty() ? null : creationRejection(growth.newQueues);
+        RaftQueueException ofExpiries = ofCreation != null ? ofCreation : expiryRejection(growth.disk);
         return ofExpiries != null ? ofExpiries : indexRejection(growth.disk);
     }
 
@@ -415,26 +445,26 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Judges the expiry times alone, so that a queue which is full of other things still accepts plain messages. */
-    private @Nullable OverloadedException expiryRejection(ResourceGrowth disk) {
+    private @Nullable RaftQueueException expiryRejection(ResourceGrowth disk) {
         if (!limitsExpiryTimes()) {
             return null;
         }
         for (String queue : disk.queues) {
             long held = charged(usages.of(queue).expiryHeap());
             if (held > 0 && roomOfQueues(held, shares.pending(), true) == 0) {
-                return new OverloadedException(
-                        ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
-                        "not stored: queue " + queue + " has used up its share of " + heapName()
-                                + ": the expiry times of its waiting messages take " + ByteText.of(held)
-                                + describeOthers(new Shares.Holding(new Shares.User(queue, null), 0, held))
-                                + ". Consume or purge its messages, or give all nodes more heap");
+                return texts.refusal(
+                        CapacityRefusal.EXPIRY_TIMES,
+                        holdingOf(queue),
+                        new Usage(held, UsagePart.MESSAGES),
+                        0,
+                        totals(true));
             }
         }
         return null;
     }
 
     /** The first progress of a message widens its row. A queue that is full for sends may have it for only a few jobs. */
-    private @Nullable OverloadedException progressRejection(StoreProgress progress) {
+    private @Nullable RaftQueueException progressRejection(StoreProgress progress) {
         String queue = progress.queue();
         QueueUsage held = usages.of(queue);
         if (held.progressValues() < reservedLeases()
@@ -442,10 +472,7 @@ public final class HeapCapacity implements AutoCloseable {
                 || !usages.state().lacksProgress(queue, progress.delivery().id())) {
             return null;
         }
-        return new OverloadedException(
-                ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
-                "not stored: " + cause(new Shares.Holding(new Shares.User(queue, null), 0, held.chargedHeap()))
-                        + ". Jobs that have progress can still replace it. " + REMEDY);
+        return texts.refusal(CapacityRefusal.FIRST_PROGRESS, holdingOf(queue), withoutKeys(queue), 0, totals(false));
     }
 
     private boolean needsTables(String queue) {
@@ -453,58 +480,35 @@ public final class HeapCapacity implements AutoCloseable {
         return held.trackedMessages() == 0 && held.keyHeap() == 0 && !newTables.contains(queue);
     }
 
-    private OverloadedException sendRejection(Shares.Holding excess, ResourceGrowth added) {
-        String queue = excess.user().queue();
-        String tenant = excess.user().tenant();
-        String needed = "; the request needs " + ByteText.of(added.bytes);
-        if (shares.isVictim(excess, added)) {
-            return new OverloadedException(
-                    ErrorCause.of(ErrorCode.HEAP_FULL),
-                    "not stored: " + heapName() + " has no room for this request: " + excess.describe()
-                            + describeOthers(excess) + needed
-                            + ". Plain sends, takes and leases still work; send smaller batches, consume or purge the largest queues,"
-                            + " or give all nodes more heap");
-        } else if (tenant == null) {
-            return new OverloadedException(
-                    ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
-                    "not stored: " + cause(excess) + ". Plain sends, takes and leases still work. " + REMEDY);
+    private RaftQueueException sendRejection(
+            Command command, Shares.Holding excess, ResourceGrowth growth, boolean drains) {
+        long requestBytes = shares.reducibleBytes(command, growth);
+        if (shares.isVictim(excess, growth)) {
+            return texts.refusal(CapacityRefusal.NO_HEAP, excess, null, requestBytes, totals(drains));
         }
-        return new OverloadedException(
-                ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, queue, tenant.isEmpty() ? null : tenant),
-                "not stored: "
-                        + (tenant.isEmpty() ? "the messages without a tenant have " : "tenant " + tenant + " has ")
-                        + ReleasedPhrase.TENANT_HEAP_FULL + " in " + heapName() + ": " + excess.describe()
-                        + describeOthers(excess) + needed
-                        + ". Other tenants can still send. It recovers as its messages are acknowledged and its keys expire; or purge the"
-                        + " tenant, set tenantMaxMessages, or give all nodes more heap");
+        return texts.refusal(
+                excess.user().tenant() == null ? CapacityRefusal.QUEUE_HEAP : CapacityRefusal.TENANT_HEAP,
+                excess,
+                shares.usageOf(excess),
+                requestBytes,
+                totals(drains));
     }
 
     /** The queues themselves, apart from their content, count as one user. It has the higher limit, so that a full queue prevents no new one. */
-    private @Nullable OverloadedException creationRejection(Set<String> queues) {
+    private @Nullable RaftQueueException creationRejection(Set<String> queues) {
         long pending = (long) HeapUsage.QUEUE_BYTES * newQueues.size();
         List<String> missing = queues.stream()
                 .filter(queue -> !newQueues.contains(queue) && !usages.all().containsKey(queue))
                 .toList();
         if ((long) HeapUsage.QUEUE_BYTES * missing.size()
-                <= roomBelow(
-                        limits.stateWithReserve(),
-                        usage.fixed() + pending,
-                        shares.pending() + pending,
-                        ShareRule.Claim.NONE,
-                        true)) {
+                <= roomOfQueues(usage.fixed() + pending, shares.pending() + pending, ShareRule.Claim.NONE, true)) {
             return null;
         }
-        return new OverloadedException(
-                ErrorCause.of(ErrorCode.HEAP_FULL),
-                "not applied: queue " + missing.get(0) + " was not created, because " + heapName()
-                        + " has no room for it: "
-                        + usage.queues() + " queues take " + ByteText.of(usage.fixed()) + " without their content"
-                        + describeOthers(new Shares.Holding(new Shares.User(missing.get(0), null), 0, usage.fixed()))
-                        + ". Delete unused queues, or give all nodes more heap");
+        return texts.refusal(CapacityRefusal.NEW_QUEUE, holdingOf(missing.get(0)), null, 0, totals(true));
     }
 
     /** The log does not index by queue alone, so each queue is charged by its part of the disk. */
-    private @Nullable OverloadedException indexRejection(ResourceGrowth disk) {
+    private @Nullable RaftQueueException indexRejection(ResourceGrowth disk) {
         if (isIndexPlentiful()) {
             return null;
         }
@@ -512,13 +516,10 @@ public final class HeapCapacity implements AutoCloseable {
         for (String queue : disk.queues) {
             long held = (long) ((double) logIndexBytes * usages.of(queue).disk() / Math.max(1, usages.diskBytes()));
             if (held > 0 && !ShareRule.LOG_INDEX.allows(held, 1, remaining)) {
-                return new OverloadedException(
-                        ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue),
-                        "not stored: queue " + queue + " has used up its share of " + heapName()
-                                + ": the index of its messages takes about "
-                                + ByteText.of(held) + ", and that of all queues " + ByteText.of(logIndexBytes) + " of "
-                                + ByteText.of(limits.heap())
-                                + ". Consume or purge its messages, or give all nodes more heap");
+                String figures = "That takes about " + ByteText.of(held) + ", and the index of all queues "
+                        + ByteText.of(logIndexBytes) + " of at most " + ByteText.of(limits.logIndex());
+                return texts.refusal(
+                        CapacityRefusal.LOG_INDEX, holdingOf(queue), heapName(), figures, UsagePart.LOG_INDEX, null);
             }
         }
         return null;
@@ -551,29 +552,31 @@ public final class HeapCapacity implements AutoCloseable {
     /** Returns a description for operators, or null while enough heap is left. */
     public @Nullable Shortage shortage() {
         String voter = smallestVoter == null ? "" : " on " + smallestVoter + ", the smallest voter";
-        String fixed = usage.fixed() < used() / 4 ? "" : "; the queues themselves take " + ByteText.of(usage.fixed());
-        return shares.shortage(
-                "heap",
-                used(),
-                limit(),
-                voter + fixed,
-                "Consume or purge their messages, requeue or delete dead letters, shorten deduplicationWindow, or give all nodes more heap.");
+        return texts.shortage("heap", totals(false), voter);
     }
 
     private String heapName() {
         return smallestVoter == null ? "this node's heap" : "the heap of " + smallestVoter + ", the smallest voter";
     }
 
-    private String cause(Shares.Holding queue) {
-        return queue.name() + " has used up its share of " + heapName() + ": its leased, delayed, retried, dead,"
-                + " grouped, prioritized and named messages and its idempotency keys take " + ByteText.of(queue.bytes())
-                + describeOthers(queue);
+    /** @param drains whether the higher limit applied */
+    private ShortageTexts.Totals totals(boolean drains) {
+        Map<UsagePart, Long> parts = Map.of(
+                UsagePart.QUEUES, usage.fixed(),
+                UsagePart.LOG_INDEX, logIndexBytes,
+                UsagePart.RETRY_RECORDS, charged(usage.shared()));
+        var overhead = new Usage(Collections.max(parts.values()), UsagePart.largest(parts));
+        return new ShortageTexts.Totals(heapName(), used(), limitFor(drains), overhead);
     }
 
-    private String describeOthers(Shares.Holding refused) {
-        return shares.describeLarger(refused) + ", and all queues take " + ByteText.of(state.used() + shares.pending())
-                + " of " + ByteText.of(limits.heap()) + ", of which they may fill "
-                + ByteText.of(limits.stateWithReserve());
+    private Shares.Holding holdingOf(String queue) {
+        return new Shares.Holding(queue, usages.of(queue).chargedHeap());
+    }
+
+    /** Returns what counts against the leases and the progress of a queue. */
+    private Usage withoutKeys(String queue) {
+        QueueUsage held = usages.of(queue);
+        return new Usage(charged(held.messageHeap()), held.largestPartForLeases());
     }
 
     /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */
@@ -587,17 +590,16 @@ public final class HeapCapacity implements AutoCloseable {
     }
 
     /** Also logs the reason, because workers just keep waiting and see no exception. */
-    private @Nullable OverloadedException leaseRejection(String queue, ResourceGrowth added) {
+    private @Nullable RaftQueueException leaseRejection(String queue, ResourceGrowth added) {
         var user = new Shares.User(queue, null);
         if (leasable(queue) > 0) {
             added.users = List.of(user);
             return null;
         }
-        String text = "nothing was leased: "
-                + cause(new Shares.Holding(user, 0, usages.of(queue).chargedHeap()))
-                + ". Its retries are still delivered, and takes still work. " + REMEDY;
-        warnings.add(text, nanoTime.getAsLong());
-        return new OverloadedException(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, queue), text);
+        RaftQueueException refusal =
+                texts.refusal(CapacityRefusal.LEASE, holdingOf(queue), withoutKeys(queue), 0, totals(true));
+        warnings.add(String.valueOf(refusal.getMessage()), nanoTime.getAsLong());
+        return refusal;
     }
 
     @Override

@@ -1,14 +1,16 @@
 package io.raftqueue.internal.replica.capacity;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.Subscriber;
 import io.raftqueue.internal.queue.TenantUsage;
 import io.raftqueue.internal.replica.capacity.ShareRule.Claim;
-import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.Shortage;
+import io.raftqueue.internal.text.UsagePart;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,10 @@ final class Shares {
 
         long heldBy(TenantUsage tenant);
 
+        Map<UsagePart, Long> partsOf(QueueUsage queue);
+
+        Map<UsagePart, Long> partsOf(TenantUsage tenant);
+
         /** Returns how many tenants of a queue hold some of this resource. Only for the Raft thread. */
         int tenantCount(String queue);
 
@@ -70,25 +75,30 @@ final class Shares {
     }
 
     /** @param tenant null for the whole queue, and empty for its messages without a tenant */
-    record User(String queue, @Nullable String tenant) {}
+    record User(String queue, @Nullable String tenant) {
+        String tenantName() {
+            return "".equals(tenant) ? "the part without a tenant" : "tenant " + tenant;
+        }
+    }
 
     /**
-     * A user and its bytes.
+     * A user and its bytes, including those in flight.
      *
-     * @param others the number of further queues whose bytes are included
+     * @param queues the queues whose bytes are included, such as the subscribers of a topic
      */
-    record Holding(User user, int others, long bytes) {
-        String name() {
-            String queue = "queue " + user.queue()
-                    + (others == 0 ? "" : " with " + others + (others == 1 ? " target queue" : " target queues"));
-            String tenant = user.tenant();
-            return tenant == null
-                    ? queue
-                    : (tenant.isEmpty() ? "the part without a tenant" : "tenant " + tenant) + " of " + queue;
+    record Holding(User user, Collection<String> queues, long bytes) {
+        /** Creates the holding of a single queue. */
+        Holding(String queue, long bytes) {
+            this(new User(queue, null), List.of(queue), bytes);
         }
 
-        String describe() {
-            return name() + " takes " + ByteText.of(bytes);
+        String name() {
+            return (user.tenant() == null ? "" : user.tenantName() + " of ") + "queue " + user.queue() + withOthers();
+        }
+
+        String withOthers() {
+            int others = queues.size() - (queues.contains(user.queue()) ? 1 : 0);
+            return others == 0 ? "" : " with " + others + (others == 1 ? " target queue" : " target queues");
         }
     }
 
@@ -140,11 +150,11 @@ final class Shares {
         // A queue that holds most of the bytes is named even if the command has reached it through a topic.
         boolean alone = heldBy(largest) >= heldBy(added.queues) / 4 * 3;
         String named = alone ? largest : addressed;
-        int others = alone ? 0 : added.queues.size() - (added.queues.contains(addressed) ? 1 : 0);
-        // If nobody has room for the command, a tenant that holds nothing must not hide the queue that is to blame.
-        Holding excess = tenant != null && tenantFull && (tenant.bytes() > 0 || fitsEmptyQueue(added))
-                ? new Holding(new User(named, tenant.user().tenant()), others, tenant.bytes())
-                : new Holding(new User(named, null), others, alone ? heldBy(largest) : held);
+        Collection<String> included = alone ? List.of(largest) : added.queues;
+        // A tenant that holds nothing is never to blame: its queue is too full, or its request too large.
+        Holding excess = tenant != null && tenantFull && tenant.bytes() > 0
+                ? new Holding(new User(named, tenant.user().tenant()), included, tenant.bytes())
+                : new Holding(new User(named, null), included, alone ? heldBy(largest) : held);
         if (refusals.size() < MAX_REMEMBERED || refusals.containsKey(excess.user())) {
             List<String> queues =
                     added.queues.size() <= MAX_REMEMBERED_QUEUES ? List.copyOf(added.queues) : List.of(largest);
@@ -196,7 +206,7 @@ final class Shares {
             var user = new User(addressed, tenant);
             held += pending(user);
             if (amongTenants && (largest == null || held > largest.bytes())) {
-                largest = new Holding(user, queues.size() - 1, held);
+                largest = new Holding(user, queues, held);
             }
         }
         return largest;
@@ -249,8 +259,7 @@ final class Shares {
 
     /** Whether a refused user is not to blame, because another holds more and even an empty queue would be refused. */
     boolean isVictim(Holding refused, ResourceGrowth added) {
-        return !fitsEmptyQueue(added)
-                && (refused.bytes() == 0 || !describeLarger(refused).isEmpty());
+        return !fitsEmptyQueue(added) && (refused.bytes() == 0 || largerThan(refused) != null);
     }
 
     private boolean fitsEmptyQueue(ResourceGrowth added) {
@@ -282,15 +291,52 @@ final class Shares {
         return tenant == null ? refuses(user.queue()) : refuses(user.queue(), tenant);
     }
 
-    /** Returns a clause that names the largest user if that is another queue with more; otherwise nothing. */
-    String describeLarger(Holding refused) {
+    /** Whether a send like one that was refused in the last minute would be refused again. */
+    boolean isRefusalCurrent() {
+        return refusals.keySet().stream().anyMatch(this::refuses);
+    }
+
+    long heldByAll() {
+        return resource.heldByAll();
+    }
+
+    boolean refusesLargest() {
+        return largest().stream().map(Holding::user).anyMatch(this::refuses);
+    }
+
+    /** Returns the largest user if that is another queue with more; otherwise null. */
+    @Nullable
+    Holding largerThan(Holding refused) {
         return largest().stream()
                 .limit(1)
                 .filter(first -> first.bytes() > refused.bytes()
                         && !first.user().queue().equals(refused.user().queue()))
-                .map(first -> ", " + first.describe())
                 .findFirst()
-                .orElse("");
+                .orElse(null);
+    }
+
+    /** Returns what a user holds now, without the commands in flight. */
+    Usage usageOf(Holding holding) {
+        String tenant = holding.user().tenant();
+        Map<UsagePart, Long> parts = new EnumMap<>(Map.of(UsagePart.MESSAGES, 0L));
+        long bytes = 0;
+        for (String queue : holding.queues()) {
+            TenantUsage ofTenant = tenant == null ? null : usages.state().usage(queue, tenant);
+            if (ofTenant != null) {
+                bytes = resource.together(bytes, resource.heldBy(ofTenant));
+                resource.partsOf(ofTenant).forEach((part, more) -> parts.merge(part, more, resource::together));
+            } else if (tenant == null) {
+                bytes = resource.together(bytes, heldBy(queue));
+                resource.partsOf(usages.of(queue)).forEach((part, more) -> parts.merge(part, more, resource::together));
+            }
+        }
+        // The estimate for a queue may exceed the measured total, which a reader would take for an error.
+        return new Usage(Math.min(bytes, resource.occupied()), UsagePart.largest(parts));
+    }
+
+    /** Returns what a sender could spare by sending less at once: all in flight, and its command unless that has one message. */
+    long reducibleBytes(Command command, ResourceGrowth growth) {
+        return pending + (command.bodies() > 1 ? growth.bytes : 0);
     }
 
     /**
@@ -343,39 +389,6 @@ final class Shares {
         Holding tenant = largestTenant(queues.get(0), queues, usages.state().leadingTenants(largest));
         return tenant != null && tenant.bytes() > ranked.bytes() / 2
                 ? tenant
-                : new Holding(new User(queues.get(0), null), queues.size() - 1, ranked.bytes());
-    }
-
-    /**
-     * Describes the resource for operators, or returns null while enough of it is left.
-     *
-     * @param name of the resource, such as {@code heap}
-     * @param note follows the figures
-     */
-    @Nullable
-    Shortage shortage(String name, long used, long limit, String note, String remedy) {
-
-        if (!Shortage.isNear(used, limit)
-                && (used < limit / 2 || refusals.keySet().stream().noneMatch(this::refuses))) {
-            return null;
-        }
-
-        List<Holding> named = largest().stream()
-                .filter(each -> Shortage.standsOut(each.bytes(), used))
-                .toList();
-        boolean refusing = Stream.concat(largest().stream().map(Holding::user), refusals.keySet().stream())
-                .anyMatch(this::refuses);
-        String users = named.isEmpty()
-                ? "none of the " + usages.all().size() + " queues stands out"
-                : named.stream().map(Holding::describe).collect(Collectors.joining(", "));
-        return new Shortage(
-                name + "-short",
-                refusing,
-                "The " + name + (refusing ? " is short: " : " is filling up: ") + users + ". In all, "
-                        + ByteText.of(used) + " are used, " + (used > limit ? "beyond" : "of") + " a limit of "
-                        + ByteText.of(limit) + note
-                        + (refusing ? "; sends of the largest are refused" : ""),
-                remedy,
-                named.stream().map(each -> each.user().queue()).toList());
+                : new Holding(new User(queues.get(0), null), queues, ranked.bytes());
     }
 }

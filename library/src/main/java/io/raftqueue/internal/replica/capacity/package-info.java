@@ -32,6 +32,8 @@
  * <p>Steps 5 to 7 run for the heap, and then 5 and 6 for the disk ({@link DiskCapacity}). Every member stores what any
  * admits, so the heap is that of the smallest voter, and the disk space is what a majority of the voters has. Nothing here
  * is replicated, so a changed rule needs no format level.
+ *
+ * <p>{@link CapacityRefusal} lists the refusals, and {@link ShortageTexts} adds their figures and remedies.
  */
 @NullMarked
 package io.raftqueue.internal.replica.capacity;

@@ -10,6 +10,7 @@ import io.raftqueue.Role;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.SampleStatus;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,7 @@ class HealthIssuesTest {
                         queue -> idleTime,
                         queue -> Diagnosis.HEALTHY,
                         queue -> false,
+                        queue -> QueueUsage.NONE,
                         TopicHealth.NONE)
                 .stream()
                 .map(HealthIssue::description)
@@ -69,7 +71,7 @@ class HealthIssuesTest {
 
         assertThat(ofQueues(Duration.ZERO, stopped).get(0))
                 .startsWith("Leases are refused on")
-                .contains("orders", "its share of the heap", "14 messages");
+                .contains("orders", "its share of the heap");
     }
 
     @Test
@@ -83,6 +85,7 @@ class HealthIssuesTest {
                             queue -> Duration.ofHours(1),
                             queue -> Diagnosis.HEALTHY,
                             queue -> false,
+                            queue -> QueueUsage.NONE,
                             TopicHealth.of(InternalNode.of(node), queues)))
                     .singleElement()
                     .satisfies(issue -> assertThat(issue.remedy()).contains("queue move orders orders"));
@@ -99,6 +102,7 @@ class HealthIssuesTest {
                         queue -> Duration.ZERO,
                         queue -> Diagnosis.HEALTHY,
                         queue -> queue.depth() == 5,
+                        queue -> new QueueUsage(5, 0, 0, 900, 0, 0, 100, 0, 0, 0, 0, 0),
                         TopicHealth.NONE))
                 .singleElement()
                 .satisfies(issue -> {
@@ -176,6 +180,7 @@ class HealthIssuesTest {
                         queue -> Duration.ofMinutes(59),
                         queue -> heldBack,
                         queue -> false,
+                        queue -> QueueUsage.NONE,
                         TopicHealth.NONE))
                 .extracting(HealthIssue::description)
                 .containsExactly("mails is held back by rateLimit=1/h: 7 messages waiting");
@@ -184,6 +189,7 @@ class HealthIssuesTest {
                         queue -> Duration.ofMinutes(62),
                         queue -> heldBack,
                         queue -> false,
+                        queue -> QueueUsage.NONE,
                         TopicHealth.NONE))
                 .extracting(HealthIssue::kind)
                 .containsExactly("nobody-takes");

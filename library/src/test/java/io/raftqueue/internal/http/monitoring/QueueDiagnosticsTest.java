@@ -11,6 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.spi.InternalNode;
@@ -144,7 +145,12 @@ class QueueDiagnosticsTest {
                 0,
                 now.settings());
         return QueueHealth.of(
-                        List.of(aged), queue -> Duration.ofHours(1), diagnostics::of, queue -> false, TopicHealth.NONE)
+                        List.of(aged),
+                        queue -> Duration.ofHours(1),
+                        diagnostics::of,
+                        queue -> false,
+                        queue -> QueueUsage.NONE,
+                        TopicHealth.NONE)
                 .stream()
                 .map(HealthIssue::description)
                 .toList();
@@ -191,7 +197,8 @@ class QueueDiagnosticsTest {
         ReplicatedQueueStats queue = node.replicatedStats("orders");
         List<TenantStats> largest = List.of(new TenantStats("acme", 2, 0, 0, 0, 1, TenantStats.AT_HEAP_LIMIT));
 
-        assertThat(TenantLimits.of(queue, largest, false).refused()).contains("acme", "heap");
+        assertThat(TenantLimits.of(queue, largest, false).refused().description())
+                .contains("acme", "heap");
         assertThat(TenantLimits.of(queue, largest, true)).isEqualTo(TenantLimits.NONE);
     }
 
@@ -205,7 +212,7 @@ class QueueDiagnosticsTest {
         }
         node.queue("t", PayloadCodec.string()).send("fills all");
 
-        List<HealthIssue> issues = TopicHealth.of(node, node.queues()).issues();
+        List<HealthIssue> issues = TopicHealth.of(node, node.queues()).issues(queue -> QueueUsage.NONE);
         assertThat(issues)
                 .map(HealthIssue::kind)
                 .hasSize(6)

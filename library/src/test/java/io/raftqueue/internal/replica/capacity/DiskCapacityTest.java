@@ -8,13 +8,16 @@ import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.text.ReservedHeaders;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +109,75 @@ class DiskCapacityTest {
         }
 
         assertThat(stored).isBetween(15, 19);
+    }
+
+    /** The queue holds a megabyte, and needs 1/48 of what it holds to be left. */
+    @Test
+    void anAckThatSendsCountsItsTargetAsHalfItsSize() {
+        IntStream.range(0, 10).forEach(message -> trySend("q", null, PAYLOAD));
+        capacity.refresh(List.of(MEMBER));
+        var message = new MessageBody(new byte[1_000], "", Map.of(), 0, null);
+        Command ack = new SendingCommand.AckAndSend(
+                "other", 1, new DeliveryCommand.Delivery(1, 1), List.of(new SendingCommand.TargetedSend("q", message)));
+
+        assertThat(leastSpaceFor(new Command.Send("q", message)) - leastSpaceFor(ack))
+                .isBetween(10_400L, 10_700L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "100000, 101587", "17000000, 347400"})
+    void theNextSegmentIsSetAsideUpToAQuarterOfTheDisk(long segment, long moreSpace) {
+        IntStream.range(0, 10).forEach(message -> trySend("q", null, PAYLOAD));
+        capacity.refresh(List.of(MEMBER));
+        Command send = new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null));
+        long without = leastSpaceFor(send);
+
+        capacity.setLayout(0, segment);
+
+        assertThat(leastSpaceFor(send) - without).isCloseTo(moreSpace, Percentage.withPercentage(2));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, 100", "100 900, 100", "900 100 500, 500", "100 200 300 400, 200", "500 100 400 200 300, 300"})
+    void theSpaceIsWhatAMajorityOfTheVotersHas(String spaces, long expected) {
+        List<UUID> voters = new ArrayList<>();
+        for (String space : spaces.split(" ", -1)) {
+            voters.add(new UUID(2, voters.size()));
+            capacity.onSpace(voters.get(voters.size() - 1), Long.parseLong(space));
+        }
+        capacity.refresh(voters);
+
+        assertThat(capacity.limit()).isEqualTo(expected);
+    }
+
+    @Test
+    void resultsInFlightCountUntilTheyAreReleased() {
+        capacity.refresh(List.of(MEMBER));
+        capacity.onSpace(MEMBER, 3L * PAYLOAD.length / 2);
+        Command ack = new AckWithResults(
+                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
+                List.of(0),
+                List.of(new MessageBody(PAYLOAD, "", Map.of(), 0, null)));
+        Growth growth = Growth.of(ack, state::stats);
+        assertThat(capacity.restrict(ack, growth)).isSameAs(ack);
+
+        capacity.reserve(growth);
+        assertThat(capacity.admitsSend(PAYLOAD.length)).isFalse();
+        capacity.release(growth);
+        assertThat(capacity.admitsSend(PAYLOAD.length)).isTrue();
+    }
+
+    private long leastSpaceFor(Command command) {
+        long refused = 0;
+        long admitted = 1L << 30;
+        while (admitted - refused > 1) {
+            long space = (refused + admitted) / 2;
+            capacity.onSpace(MEMBER, space);
+            boolean fits = capacity.rejection(command, Growth.of(command, state::stats)) == null;
+            admitted = fits ? space : admitted;
+            refused = fits ? refused : space;
+        }
+        return admitted;
     }
 
     /** Returns the number of messages that were admitted. */

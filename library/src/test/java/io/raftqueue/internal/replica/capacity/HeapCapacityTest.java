@@ -86,6 +86,41 @@ class HeapCapacityTest extends SmallHeapFixture {
     }
 
     @Test
+    void emptyQueuesAreNoReasonToRefuseInAHeapThatTheApplicationFills() {
+        IntStream.range(0, 20).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
+        capacity.setLogIndexBytes(30_000);
+        retainedHeap = 520_000;
+
+        assertThat(rejection(keyed("q0", 0))).isNull();
+    }
+
+    @Test
+    void newQueuesLeaveRoomForTheLeasesOfAQueueWithDeadLetters() {
+        capacity = new HeapCapacity(new HeapBudget(4 << 20), new QueueUsages(() -> this.state), () -> 0);
+        fail("q", NackType.REJECT);
+        apply(new Command.Send("q", PLAIN));
+
+        for (int queue = 0; !isRejected(new Command.Send("q" + queue, PLAIN)); queue++) {
+            apply(new Command.Send("q" + queue, PLAIN));
+            capacity.setLogIndexBytes(1_000L * queue);
+        }
+
+        assertThat(rejection(lease())).isNull();
+    }
+
+    @Test
+    void aTenantThatHoldsNothingIsNeverBlamed() {
+        fillWithTenant("large", 100);
+
+        for (int count = 1; count < 3_000; count += 7) {
+            RaftQueueException refusal = rejection(sendAs("new", count));
+            assertThat(refusal == null ? null : refusal.errorCause().tenant())
+                    .as("%d messages", count)
+                    .isNull();
+        }
+    }
+
+    @Test
     void memoryThatTheApplicationHasReleasedIsCollectedBeforeARejection() {
         apply(new SendingCommand.SendEach("q", Collections.nCopies(3_000, delayed())));
         garbage = 520_000;
@@ -150,7 +185,8 @@ class HeapCapacityTest extends SmallHeapFixture {
     void largeTenantsAreRejectedFirst() {
         fillWithTenant("large", 100);
         fillWithTenant("large", 1);
-        assertThat(rejection(sendAs("large", 1))).hasMessageContainingAll("tenant large has used up", "purge");
+        assertThat(rejection(sendAs("large", 1)))
+                .hasMessageContainingAll("tenant large of queue q has used up", "purge");
         assertThat(isRejected(sendAs("small", 100))).isFalse();
         assertThat(isRejected(sendDelayed())).as("without a tenant").isFalse();
 
@@ -174,7 +210,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         apply(sendAs("small", 1));
         fillWithTenant("large", batchSize);
 
-        assertThat(rejection(sendAs("large", batchSize))).hasMessageContaining("tenant large has used up");
+        assertThat(rejection(sendAs("large", batchSize))).hasMessageContaining("tenant large of queue q has used up");
         assertThat(capacity.refusesSends("q", "large")).isTrue();
         assertThat(capacity.refusesSends("q", "small")).isFalse();
 
@@ -251,7 +287,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         fillWithTenant("large", 100);
         fillWithTenant("large", 1);
         assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("large")))))
-                .hasMessageContainingAll("tenant large has used up", "queue q");
+                .hasMessageContainingAll("tenant large of queue q has used up");
         assertThat(isRejected(new SendingCommand.SendEach("t", List.of(ofTenant("small")))))
                 .isFalse();
     }
@@ -264,7 +300,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
             apply(keyedAs("large", sent));
         }
-        assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large has used up", "queue t");
+        assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large of queue t", "has used up");
         assertThat(isRejected(keyedAs("small", sent))).isFalse();
     }
 
@@ -274,7 +310,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
             apply(keyedAs("large", sent));
         }
-        assertThat(rejection(keyedAs("large", sent))).hasMessageContaining("tenant large has used up");
+        assertThat(rejection(keyedAs("large", sent))).hasMessageContaining("tenant large of queue t has used up");
 
         for (int i = 1; i <= 50; i++) {
             Command different = keyedAs("small", sent + i, new byte[] {(byte) i});
@@ -317,7 +353,9 @@ class HeapCapacityTest extends SmallHeapFixture {
         assertThat(failUntilRejected("q", failure)).isGreaterThan(10_000);
 
         assertThat(capacity.refusesLeases("q")).isTrue();
-        assertThat(rejection(lease())).hasMessageContainingAll("nothing was leased", "queue q", "dead letters");
+        assertThat(rejection(lease()))
+                .hasMessageContainingAll(
+                        "nothing was leased", "queue q", failure == NackType.REJECT ? "dead letters" : "consumers");
         assertThat(isRejected(new Command.Take("q", 1))).isFalse();
         assertUnharmed("healthy");
     }
@@ -521,7 +559,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         failUntilRejected("r", NackType.RETRY);
 
         assertThat(rejection(new DeliveryCommand.Lease("r", 1, 0, 0, 7)))
-                .hasMessageContainingAll("queue r has used up", "queue q takes");
+                .hasMessageContainingAll("queue r has used up", "The largest user is queue q, which takes");
         assertUnharmed("healthy");
     }
 
@@ -782,7 +820,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         }
 
         assertThat(queues).isBetween(40, 100);
-        assertThat(rejection(new Command.Configure("new", 0, 0))).hasMessageContaining(queues + " queues");
+        assertThat(rejection(new Command.Configure("new", 0, 0))).hasMessageContaining("the queues themselves");
         assertUnharmed("q0");
     }
 

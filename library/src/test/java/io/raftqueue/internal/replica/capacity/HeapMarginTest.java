@@ -106,6 +106,7 @@ class HeapMarginTest extends SmallHeapFixture {
         var usages = new QueueUsages(() -> this.state);
         capacity = new HeapCapacity(new HeapBudget(heap), usages, () -> 0);
         IntStream.range(0, 12).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
+        apply(new Command.Configure("q", 0, 0));
         long belowMargin = heap / 16 * 11 / 64 * 63;
         for (int label = 0; capacity.used() + usages.promisedHeap() < belowMargin - bytes; label++) {
             var labels = Map.of("tag:" + label, "v".repeat(QueueMetadata.MAX_VALUE_LENGTH));

@@ -73,7 +73,7 @@ class NearlyFullDiskTest {
                             .failsWithin(Duration.ofSeconds(20))
                             .withThrowableThat()
                             .withCauseInstanceOf(StorageFullException.class)
-                            .withMessageContaining("not stored: nearly full disks: node01;"));
+                            .withMessageContaining("not stored: nearly full disks: node01."));
             await().untilAsserted(() -> assertThat(problems)
                     .singleElement()
                     .asString()
