@@ -81,7 +81,7 @@ class ArchitectureTest {
         return Stream.of(
                 rule("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
                 rule(INTERNAL + "text.."),
-                rule(INTERNAL + "access..", PLATFORM, INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
+                rule(INTERNAL + "access..", API, PLATFORM, INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
                 rule(
                         INTERNAL + "tls..",
                         API,
@@ -415,7 +415,7 @@ class ArchitectureTest {
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
                         INTERNAL + "tls.."),
-                rule(HTTP, API, INTERNAL + "spi..", INTERNAL + "text.."),
+                rule(HTTP, API, INTERNAL + "access..", INTERNAL + "spi..", INTERNAL + "text.."),
                 rule(
                         HTTP + ".json..",
                         API,

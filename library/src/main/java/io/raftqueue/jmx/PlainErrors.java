@@ -1,7 +1,9 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.ErrorCause;
 import io.raftqueue.InvalidRequestException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.access.CurrentCaller;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -29,9 +31,13 @@ final class PlainErrors {
 
     /** Omits the cause and suppressed exceptions, which would be serialized too. */
     private static RuntimeException plain(Throwable failure) {
+        ErrorCause cause = failure instanceof RaftQueueException refusal
+                ? refusal.errorCause()
+                : failure instanceof InvalidRequestException invalid ? invalid.errorCause() : null;
+        String message = CurrentCaller.visibleNames().text(String.valueOf(failure.getMessage()), cause);
         if (failure instanceof IllegalArgumentException) {
-            return new IllegalArgumentException(failure.getMessage());
+            return new IllegalArgumentException(message);
         }
-        return new IllegalStateException(failure.getClass().getSimpleName() + ": " + failure.getMessage());
+        return new IllegalStateException(failure.getClass().getSimpleName() + ": " + message);
     }
 }

@@ -7,16 +7,24 @@ import org.jspecify.annotations.Nullable;
  * knows which dead-letter queue it is about to use.
  */
 public final class CurrentCaller {
-    private static final ThreadLocal<Operation.Caller> CALLER = new ThreadLocal<>();
+    private record Remote(Operation.Caller caller, VisibleNames names) {}
+
+    private static final ThreadLocal<Remote> CALLER = new ThreadLocal<>();
 
     private CurrentCaller() {}
 
     /** Throws the client's refusal unless it may perform the operation. A local client may do whatever the process can. */
     public static void authorize(Operation operation, String queue, @Nullable String otherQueue) {
-        Operation.Caller caller = CALLER.get();
-        if (caller != null) {
-            operation.authorize(caller, queue, otherQueue);
+        Remote remote = CALLER.get();
+        if (remote != null) {
+            operation.authorize(remote.caller, queue, otherQueue);
         }
+    }
+
+    /** Returns what a refusal may tell the client. */
+    public static VisibleNames visibleNames() {
+        Remote remote = CALLER.get();
+        return remote == null ? VisibleNames.ALL : remote.names;
     }
 
     /** Whether the call comes through the server's JMX port, which authorizes and audits it. */
@@ -25,8 +33,8 @@ public final class CurrentCaller {
     }
 
     /** Must be followed by {@link #clear} on the same thread. */
-    public static void set(Operation.Caller caller) {
-        CALLER.set(caller);
+    public static void set(Operation.Caller caller, VisibleNames names) {
+        CALLER.set(new Remote(caller, names));
     }
 
     public static void clear() {

@@ -40,10 +40,10 @@ public final class TopicRefusals {
                         + " a cycle; choose another queue, or remove its subscriptions";
             case IS_SUBSCRIBER ->
                 "nothing was changed: queue " + topic + " subscribes to topic " + other + ", and a topic cannot be a"
-                        + " subscriber, which could form a cycle; subscribe to " + other + " instead";
+                        + " subscriber, which could form a cycle; subscribe to topic " + other + " instead";
             case GETS_DEAD_LETTERS ->
                 "nothing was changed: queue " + topic
-                        + " cannot become a topic, because it is the dead-letter queue of " + other
+                        + " cannot become a topic, because it is the dead-letter queue of queue " + other
                         + " or the target of its running redrive; change that first, or choose another name";
             case IN_USE ->
                 "nothing was changed: queue " + other + " is in use. Messages were received from it, and as a topic it"

@@ -15,6 +15,7 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.spi.RefusedRequest;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -92,6 +93,11 @@ public enum Problem {
         /** Returns the most specific code: that of the cause, or else the last part of the type. */
         public String code() {
             return cause == null ? problem.code : cause.code().text();
+        }
+
+        /** Returns these details without the queues and tenants that the caller may not see. */
+        public Details visibleTo(VisibleNames names) {
+            return new Details(problem, names.cause(cause), names.text(detail, cause));
         }
     }
 

@@ -11,6 +11,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -98,6 +99,10 @@ public record ClientFailure(
                 kind,
                 String.valueOf(failure.getMessage()),
                 failure instanceof RaftQueueException known ? known.errorCause() : null);
+    }
+
+    ClientFailure visibleTo(VisibleNames names) {
+        return new ClientFailure(kind, names.text(text, cause), names.cause(cause));
     }
 
     ClientFailure withoutCause() {

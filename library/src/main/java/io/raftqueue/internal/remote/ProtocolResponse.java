@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.QueueStatsCodec;
@@ -84,6 +85,31 @@ public record ProtocolResponse(
     public byte[] encode(int version) {
         Protocol protocol = Protocol.of(version);
         return protocol.translate(this).write(protocol);
+    }
+
+    /** Returns this response without the queues and tenants that the client may not see in its refusals. */
+    public ProtocolResponse visibleTo(VisibleNames names) {
+        if (failures.isEmpty() && results.stream().noneMatch(Result.Refused.class::isInstance)) {
+            return this;
+        }
+        List<@Nullable Result> visibleResults = new ArrayList<>(results);
+        visibleResults.replaceAll(result -> result instanceof Result.Refused refused && refused.queue() != null
+                ? new Result.Refused(refused.reason(), refused.at(), refused.tenant(), names.queue(refused.queue()))
+                : result);
+        Map<Integer, ClientFailure> visibleFailures = new HashMap<>(failures);
+        visibleFailures.replaceAll((position, failure) -> failure.visibleTo(names));
+        return new ProtocolResponse(
+                level,
+                secret,
+                server,
+                waitedMillis,
+                statusLine,
+                queues,
+                visibleResults,
+                visibleFailures,
+                bodies,
+                messages,
+                demands);
     }
 
     /** Returns this response in terms that a client of this level knows: see {@link ClientRequest#LEVEL_HEADER}. */

@@ -6,6 +6,7 @@ import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.access.VisibleNames;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -130,7 +131,10 @@ final class GuardedBeans implements InvocationHandler {
                 if (args.length > 1 && args[1] instanceof ObjectName) {
                     throw accessDenied(client, "an MBean cannot be a listener");
                 }
-                return callAs(caller(client, queue((ObjectName) args[0]), method.getName()), () -> call(method, args));
+                return callAs(
+                        client,
+                        caller(client, queue((ObjectName) args[0]), method.getName()),
+                        () -> call(method, args));
             }
             case "invoke" -> {
                 return invokeOperation(
@@ -226,7 +230,8 @@ final class GuardedBeans implements InvocationHandler {
         }
         Object result;
         try {
-            result = callAs(caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
+            result = callAs(
+                    client, caller(client, queue, operation), () -> beans.invoke(bean, operation, arguments, types));
         } catch (SecurityException deniedForSecondQueue) {
             audit(operation, bean, values, AuditResult.REFUSED);
             throw deniedForSecondQueue;
@@ -263,9 +268,9 @@ final class GuardedBeans implements InvocationHandler {
         Object run() throws Throwable;
     }
 
-    /** Lets the MBean authorize the caller for a second queue. */
-    private static @Nullable Object callAs(Operation.Caller caller, BeanCall call) throws Throwable {
-        CurrentCaller.set(caller);
+    /** Lets the MBean authorize the caller for a second queue, and hide other queues in its errors. */
+    private static @Nullable Object callAs(Client client, Operation.Caller caller, BeanCall call) throws Throwable {
+        CurrentCaller.set(caller, new VisibleNames(client::may));
         try {
             return call.run();
         } catch (RuntimeMBeanException e) {

@@ -68,6 +68,11 @@ final class EveryInterface implements AutoCloseable {
 
     /** @param grants the roles and queues of each client; a semicolon starts a further line for its token */
     EveryInterface(Path directory, Map<String, String> grants) throws IOException, InterruptedException {
+        this(directory, grants, RaftNode::temporary);
+    }
+
+    EveryInterface(Path directory, Map<String, String> grants, Supplier<RaftNode> start)
+            throws IOException, InterruptedException {
         Path file = Files.createFile(directory.resolve("access.txt"));
         for (var grant : grants.entrySet()) {
             List<String> lines = List.of(grant.getValue().split("; "));
@@ -82,7 +87,7 @@ final class EveryInterface implements AutoCloseable {
             }
         }
         access = new CurrentAccess(file).list();
-        node = RaftNode.temporary();
+        node = start.get();
         node.awaitReady(WAIT);
         beans = NodeBeans.register(node);
         http = HttpAdapter.builder(node).address("127.0.0.1:0").access(file).start();

@@ -4,6 +4,7 @@ import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.text.Name;
@@ -46,6 +47,11 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
     /** For filtering what the caller sees. Use {@link #admits} if a missing role rejects the request. */
     public boolean may(ClientRole role, String queue) {
         return unrestricted || (client != null && client.may(role, queue));
+    }
+
+    /** Returns what a refusal may tell this caller. */
+    public VisibleNames visibleNames() {
+        return new VisibleNames(this::may);
     }
 
     /** Whether the caller has this role for all queues and for the node itself. */

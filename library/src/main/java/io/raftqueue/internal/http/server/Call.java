@@ -441,7 +441,7 @@ public final class Call implements AuthContext {
 
     private Response formatted(Response result) {
         Problem.Details error = result.error();
-        return error == null ? result : errorFormat.format(error, result);
+        return error == null ? result : errorFormat.format(error.visibleTo(principal.visibleNames()), result);
     }
 
     /** Replaces the response with a rejection if there is no memory to buffer it and the request is safe to retry. */

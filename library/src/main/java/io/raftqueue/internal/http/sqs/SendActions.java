@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
@@ -61,7 +62,8 @@ final class SendActions {
             return CompletableFuture.allOf(parts.stream().map(Part::ids).toArray(CompletableFuture<?>[]::new))
                     .handleAsync(
                             (done, failure) -> {
-                                Map<String, Long> ids = settle(batch, parts);
+                                Map<String, Long> ids = settle(
+                                        batch, parts, request.call().principal().visibleNames());
                                 if (ids.isEmpty()) { // a caller that ignores the failed entries must still notice a
                                     // full queue
                                     throw new CompletionException(Causes.unwrap(failure));
@@ -100,7 +102,7 @@ final class SendActions {
     }
 
     /** Fails the entries of the refused parts, and returns the message ids of the other entries. */
-    private static Map<String, Long> settle(Batch batch, List<Part> completed) {
+    private static Map<String, Long> settle(Batch batch, List<Part> completed, VisibleNames names) {
         Map<String, Long> stored = new HashMap<>();
         for (Part part : completed) {
             try {
@@ -113,7 +115,8 @@ final class SendActions {
                 if (details == null || !SqsError.of(details.problem()).isSenderFault()) {
                     throw e; // the part may be stored, and only a retry of the request avoids a second copy
                 }
-                SqsException refusal = SqsError.of(details.problem()).exception(details.detail());
+                SqsException refusal = SqsError.of(details.problem())
+                        .exception(details.visibleTo(names).detail());
                 part.entries().forEach(entry -> batch.fail(entry.id(), refusal));
             }
         }

@@ -115,9 +115,9 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
             }
             call.setTimeout(TIMEOUT);
             return run(new SqsRequest(call, action, parameters, queues, server.accessControl(), wire, requestId))
-                    .exceptionally(this::failed);
+                    .exceptionally(failure -> failed(call, failure));
         } catch (RuntimeException e) {
-            return CompletableFuture.completedFuture(failed(e));
+            return CompletableFuture.completedFuture(failed(call, e));
         }
     }
 
@@ -180,7 +180,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     }
 
     /** Formats an expected failure here, so that the audit log has the status that the client gets. */
-    private Response failed(Throwable failure) {
+    private Response failed(Call call, Throwable failure) {
         Throwable cause = Causes.unwrap(failure);
         if (cause instanceof SqsException e) {
             return error(e.error, e.detail(), Map.of());
@@ -190,7 +190,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
         if (details == null || details.problem() == Problem.INTERNAL) {
             throw new CompletionException(cause); // the server logs it
         }
-        return format(details, bare);
+        return format(details.visibleTo(call.principal().visibleNames()), bare);
     }
 
     @Override

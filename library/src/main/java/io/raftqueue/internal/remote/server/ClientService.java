@@ -4,6 +4,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -121,7 +122,9 @@ public final class ClientService implements ClientEndpoint {
         }
         return response.handle((built, failure) -> {
             ProtocolResponse result = failure == null ? built : failed(envelope.request(), failure);
-            return result.forClient(clientLevel).encode(envelope.version());
+            return result.visibleTo(new VisibleNames(permissions::allows))
+                    .forClient(clientLevel)
+                    .encode(envelope.version());
         });
     }
 
