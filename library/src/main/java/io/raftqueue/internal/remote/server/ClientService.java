@@ -206,7 +206,7 @@ public final class ClientService implements ClientEndpoint {
         if (!(request instanceof ClientRequest.Apply apply)) {
             return 0;
         }
-        var allowance = new FetchAllowance(backend);
+        var allowance = new FetchAllowance(backend, member);
         apply.batch().commands().forEach(allowance::admit);
         return allowance.bytes();
     }

@@ -35,6 +35,7 @@ import java.util.concurrent.ScheduledExecutorService;
 final class ClientWrites {
     final PutBackVerifier putBacks;
     private final QueueBackend backend;
+    private final ClusterMember member;
     private final NodeOptions options;
     private final Responses responses;
     private final WaitingClients waiting;
@@ -48,6 +49,7 @@ final class ClientWrites {
             WaitingClients waiting,
             ScheduledExecutorService timer) {
         this.backend = backend;
+        this.member = member;
         this.options = options;
         this.responses = responses;
         this.waiting = waiting;
@@ -72,7 +74,7 @@ final class ClientWrites {
         Map<Integer, RuntimeException> refused = new HashMap<>();
         Map<String, Long> sentTo = new LinkedHashMap<>();
         Set<String> acknowledged = new LinkedHashSet<>();
-        var allowance = new FetchAllowance(backend);
+        var allowance = new FetchAllowance(backend, member);
         for (int i = 0; i < commands.size(); i++) {
             Command command = commands.get(i);
             try {

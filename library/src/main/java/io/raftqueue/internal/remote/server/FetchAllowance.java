@@ -2,7 +2,11 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.QueueUsage;
+import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.replica.ClusterMember;
 
 /**
  * Bounds what the takes and leases of one request fetch together. A client does that too, but its stats may be old, and it
@@ -13,9 +17,11 @@ final class FetchAllowance {
     static final long MAX_BYTES = 2 * CommandChecks.MAX_FETCH_BYTES;
 
     private final QueueBackend backend;
+    private final ClusterMember member;
     private long bytes;
 
-    FetchAllowance(QueueBackend backend) {
+    FetchAllowance(QueueBackend backend, ClusterMember member) {
+        this.member = member;
         this.backend = backend;
     }
 
@@ -37,6 +43,17 @@ final class FetchAllowance {
     }
 
     private long estimate(Command command) {
-        return CommandChecks.estimateBytes(command, backend::queueStats, backend.headerSizes());
+        return CommandChecks.estimateBytes(command, backend::queueStats, backend.headerSizes())
+                + progressBytes(command);
+    }
+
+    /** A lease also returns the progress of its messages, which the bytes of a queue do not include. */
+    private long progressBytes(Command command) {
+        if (!(command instanceof DeliveryCommand.Lease lease)) {
+            return 0;
+        }
+        QueueUsage usage = member.usage(lease.queue());
+        return Math.min(
+                usage.noteDisk(), (long) Math.min(lease.max(), usage.progressValues()) * StoreProgress.MAX_BYTES);
     }
 }
