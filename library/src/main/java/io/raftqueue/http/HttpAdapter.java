@@ -18,6 +18,9 @@ import io.raftqueue.internal.http.server.UndertowServer;
  * address that other machines can reach needs certificates ({@link HttpAdapterBuilder#tls}) and the tokens of clients
  * ({@link HttpAdapterBuilder#access}), or {@link HttpAdapterBuilder#insecure}.
  *
+ * <p>The other members learn this address only from {@link io.raftqueue.RaftNodeBuilder#httpAddress}. Without it, the command
+ * line and the web UI cannot reach this node through them.
+ *
  * <p>Closing the adapter does not close the node. Close the adapter first. All methods may be called from any thread.
  */
 public final class HttpAdapter implements AutoCloseable {

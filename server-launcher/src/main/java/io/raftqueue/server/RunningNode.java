@@ -131,11 +131,7 @@ record RunningNode(
     }
 
     static void checkFree(String source, HostPort address) {
-        InetSocketAddress socketAddress = address.resolve();
-        if (socketAddress.isUnresolved()) {
-            throw CommandFailure.runtime("the host of " + source + "=" + address
-                    + " cannot be resolved: check the name and this machine's DNS configuration");
-        }
+        InetSocketAddress socketAddress = Settings.resolveOwn(source, address);
         // Binds the port without listening, so that no client can connect to this probe.
         try (var probe = new Socket()) {
             probe.setReuseAddress(true);

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.replica.runtime.OwnAddress;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
 import io.raftqueue.internal.text.Name;
@@ -8,6 +9,7 @@ import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -214,16 +216,26 @@ record Settings(
             return false;
         }
         try {
-            for (InetAddress resolved : InetAddress.getAllByName(address.host())) {
-                if (!resolved.isLoopbackAddress()) {
-                    return false;
-                }
-            }
-            return true;
+            return Stream.of(
+                            InetAddress.getAllByName(resolveOwn(source, address).getHostString()))
+                    .allMatch(InetAddress::isLoopbackAddress);
         } catch (UnknownHostException e) {
-            throw CommandFailure.runtime("the host of " + source + "=" + address
-                    + " cannot be resolved: check the name and this machine's DNS configuration");
+            throw unknownHost(source, address);
         }
+    }
+
+    /** Resolves an address of this node, and waits briefly if its host is not known yet. */
+    static InetSocketAddress resolveOwn(String source, HostPort address) {
+        InetAddress resolved = OwnAddress.SYSTEM.await(address);
+        if (resolved == null) {
+            throw unknownHost(source, address);
+        }
+        return new InetSocketAddress(resolved, address.port());
+    }
+
+    private static CommandFailure unknownHost(String source, HostPort address) {
+        return CommandFailure.runtime("the host of " + source + "=" + address
+                + " cannot be resolved: check the name and this machine's DNS configuration");
     }
 
     /**

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * snapshot-000000000001.snap  {@link SnapshotFile}: the state without the bodies
  * reserve                     space that is released when the disk is full
  * restored                    {@link RestoredFile}: other nodes may have newer data
+ * former-addresses            {@link FormerAddressesFile}: where the cluster ran before this node got another members list
  * *.tmp                       leftovers of unpublished files; removed at start
  * </pre>
  */
@@ -42,8 +43,13 @@ public final class DataDirectory implements AutoCloseable {
     private static final String FORMAT_PREFIX = "raftqueue-data ";
     private static final Pattern FORMAT_LINE = Pattern.compile(FORMAT_PREFIX + "[0-9]{1,6}");
     private static final int MAX_FORMAT_LINE_LENGTH = 64;
-    private static final Set<String> NODE_FILES =
-            Set.of(FORMAT_FILE, IdentityFile.NAME, TermAndVote.NAME, DiskReserve.NAME, RestoredFile.NAME);
+    private static final Set<String> NODE_FILES = Set.of(
+            FORMAT_FILE,
+            IdentityFile.NAME,
+            TermAndVote.NAME,
+            DiskReserve.NAME,
+            RestoredFile.NAME,
+            FormerAddressesFile.NAME);
 
     private final DiskDirectory disk;
     private final IdentityFile identity;
@@ -215,6 +221,18 @@ public final class DataDirectory implements AutoCloseable {
     public void recordTransport(StoredTransport transport) throws IOException {
         if (transport != transportOf(disk)) {
             writeFormat(disk, transport.format);
+        }
+    }
+
+    /** Returns the addresses that {@link #recordFormerAddresses} has recorded last. */
+    public Set<String> formerAddresses() throws IOException {
+        return FormerAddressesFile.read(disk);
+    }
+
+    /** Durably records the Raft addresses that this node must not contact. */
+    public void recordFormerAddresses(Set<String> addresses) throws IOException {
+        if (!addresses.equals(formerAddresses())) {
+            FormerAddressesFile.write(disk, addresses);
         }
     }
 

@@ -90,14 +90,8 @@ final class Discovery {
         this.uuids = uuids;
         this.bootstrap = bootstrap;
         this.joinAddress = self.begin() instanceof Begin.Join join ? join.raftAddress() : null;
-        if (self.begin() instanceof Begin.Members fixed) {
-            for (String member : fixed.members()) {
-                int equals = member.indexOf('=');
-                if (!member.substring(0, equals).equals(self.name())) {
-                    others.put(member.substring(equals + 1), member.substring(0, equals));
-                }
-            }
-        }
+        others.putAll(new MembersList(self.begin()).names());
+        others.values().removeIf(self.name()::equals);
     }
 
     void tick(long now) {

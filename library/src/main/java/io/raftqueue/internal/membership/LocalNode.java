@@ -3,8 +3,10 @@ package io.raftqueue.internal.membership;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.NodeIdentity;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings with which this node was started.
@@ -15,6 +17,8 @@ import java.util.function.Consumer;
  * @param httpAddress where clients reach it; empty if it does not serve HTTP
  * @param begin how a node with an empty directory gets into a cluster
  * @param adoptCluster persists the id of the cluster that the node has entered
+ * @param formerAddresses see {@link MembersList#formerAddresses}
+ * @param loopbackProblem why other machines cannot connect to it, with the remedy; null if nothing suggests that
  */
 public record LocalNode(
         NodeIdentity identity,
@@ -22,7 +26,9 @@ public record LocalNode(
         String raftAddress,
         String httpAddress,
         Begin begin,
-        Consumer<UUID> adoptCluster) {
+        Consumer<UUID> adoptCluster,
+        Set<String> formerAddresses,
+        @Nullable String loopbackProblem) {
 
     public String name() {
         return identity.name();
@@ -30,6 +36,11 @@ public record LocalNode(
 
     public UUID incarnation() {
         return identity.incarnation();
+    }
+
+    /** Returns what to append to a report that other members do not respond; usually nothing. */
+    public String loopbackAdvice() {
+        return loopbackProblem == null ? "" : "; " + loopbackProblem;
     }
 
     Member asVoter() {

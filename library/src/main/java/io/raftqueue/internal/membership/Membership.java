@@ -147,7 +147,7 @@ public final class Membership {
         this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
         this.heaps = new MemberHeaps(self.name(), replica);
         this.changes = new MembershipChanges(
-                self, consensus, this::sendHello, this::respond, reachability, peers, formats, heaps);
+                self, consensus, this::greetJoiner, this::respond, reachability, peers, formats, heaps);
         this.rejections = new Rejections(consensus, peers);
         this.departure = new Departure(self.incarnation(), new DepartureSurroundings());
     }
@@ -194,7 +194,8 @@ public final class Membership {
         String awaited = discovery.describeAwaited();
         return rejection != null || awaited == null
                 ? rejection
-                : new JoinProblem(ErrorCode.NO_CLUSTER, "in no cluster yet: waiting for " + awaited);
+                : new JoinProblem(
+                        ErrorCode.NO_CLUSTER, "in no cluster yet: waiting for " + awaited + self.loopbackAdvice());
     }
 
     public Rejections rejections() {
@@ -239,6 +240,7 @@ public final class Membership {
 
     /** Asks the member at this Raft address to add this node, unless it is a voter. */
     public void requestJoin(String raftAddress, long now) {
+        peers.allow(raftAddress);
         discovery.requestJoin(raftAddress, now);
     }
 
@@ -433,6 +435,11 @@ public final class Membership {
         } else if (leader != null) {
             peers.send(leader, request);
         }
+    }
+
+    private void greetJoiner(String raftAddress, long now) {
+        peers.allow(raftAddress);
+        sendHello(raftAddress, now);
     }
 
     private void sendHello(String raftAddress, long now) {

@@ -7,7 +7,9 @@ import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +26,15 @@ final class Peers {
     /** The addresses of the most recent senders. */
     private final Map<UUID, String> lastAddresses = mostRecent();
 
+    /** The {@linkplain LocalNode#formerAddresses former addresses} that nothing has come from. The status reads it too. */
+    private final Set<String> avoided = ConcurrentHashMap.newKeySet();
+
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {
         this.self = self;
         this.network = network;
         this.consensus = consensus;
         this.cluster = cluster;
+        avoided.addAll(self.formerAddresses());
     }
 
     /** Returns a map that forgets its least recently used keys, so that strangers cannot fill the heap. */
@@ -45,10 +51,19 @@ final class Peers {
 
     void recordAddress(UUID peer, String raftAddress) {
         lastAddresses.put(peer, raftAddress);
+        allow(raftAddress);
+    }
+
+    /** Lets this node contact the address, even if it is a former one. */
+    void allow(String raftAddress) {
+        avoided.remove(raftAddress);
     }
 
     /** @param to null if it is not known which node listens at this address */
     void send(String raftAddress, @Nullable UUID to, PeerMessage message) {
+        if (avoided.contains(raftAddress)) {
+            return;
+        }
         network.send(
                 raftAddress,
                 new Envelope(cluster.id(), self.incarnation(), self.name(), self.raftAddress(), to, message));
@@ -80,12 +95,14 @@ final class Peers {
     /** Why messages to it fail, or null if they do not. */
     @Nullable
     String connectionProblem(Member member) {
-        return network.connectionProblem(address(member));
+        return connectionProblem(address(member));
     }
 
     @Nullable
     String connectionProblem(String raftAddress) {
-        return network.connectionProblem(raftAddress);
+        return avoided.contains(raftAddress)
+                ? "not contacted, because members lists other addresses"
+                : network.connectionProblem(raftAddress);
     }
 
     /** Returns why the node at this address cannot join, if it uses the other transport; otherwise null. */

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
 /**
@@ -108,10 +109,17 @@ public record HostPort(String host, int port) {
 
     /**
      * Resolves the address now; a later call may give a different result. The result is unresolved if the host is
-     * unknown.
+     * unknown. The JVM remembers that for 10 s, so a failed lookup is repeated as in {@link #resolveAll}.
      */
     public InetSocketAddress resolve() {
-        return host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
+        InetSocketAddress address = host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
+        try {
+            return address.isUnresolved()
+                    ? resolveAll(ThreadLocalRandom.current().nextInt()).get(0)
+                    : address;
+        } catch (UnknownHostException stillUnknown) {
+            return address;
+        }
     }
 
     /**

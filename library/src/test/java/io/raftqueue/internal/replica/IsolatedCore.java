@@ -24,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -65,7 +66,15 @@ public final class IsolatedCore {
                 (b, i) -> new ByteSource.Range(0, b.length()),
                 diskWork::add);
         return new Environment(
-                new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
+                new LocalNode(
+                        directory.identity(),
+                        "./node02",
+                        "app2:3001",
+                        "",
+                        begin,
+                        directory::adoptCluster,
+                        Set.of(),
+                        null),
                 ConsensusOptions.defaults(),
                 SimulatedEngine.DIRECT.newFactory("node02"),
                 log,

@@ -6,18 +6,22 @@ import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LocalNode;
+import io.raftqueue.internal.membership.MembersList;
+import io.raftqueue.internal.membership.StoredConfiguration;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -171,12 +175,25 @@ final class SimulatedMember extends NoOpEvents {
         step(BatchStep.TASK, task);
     }
 
+    private Set<String> formerAddresses() {
+        Configuration stored = StoredConfiguration.newest(log);
+        return stored == null ? Set.of() : new MembersList(begin).formerAddresses(stored, address, Set.of());
+    }
+
     void start() {
         Supplier<UUID> uuids = startedBefore && !nodes.uniqueSessions ? () -> new UUID(0, 0) : nodes::uuid;
         directory = DataDirectory.open(disk, name, nodes.identityByName ? () -> new UUID(0xB0B, slot) : uuids);
         log = directory.openLog(nodes.logOptions.withFsync(nodes.fsync), this::body, diskTasks::add);
         core = new ReplicaCore(new Environment(
-                new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
+                new LocalNode(
+                        directory.identity(),
+                        "./" + name,
+                        address,
+                        "",
+                        begin,
+                        directory::adoptCluster,
+                        formerAddresses(),
+                        null),
                 nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
                 nodes.engines.onStart(slot).newFactory(name),
                 log,

@@ -144,6 +144,9 @@ final class ReplicaStack {
                     HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
             Transport transport = TransportChoice.transportOf(stored);
             this.network = new ReplicaNetwork(raft, transport, endpoint);
+            // An application's own stack may have other ports, so that the address is only a name.
+            String loopbackProblem =
+                    choice.stack() == null ? StartupAddresses.checkOwn(endpoint, options.begin()) : null;
             NodeStack peers = openTransport(transport, choice.stack(), endpoint);
             undo.add(peers::close);
             if (peers.usesRaftPort()) {
@@ -160,7 +163,10 @@ final class ReplicaStack {
                             raftAddress,
                             options.httpAddress(),
                             options.begin(),
-                            directory::adoptCluster),
+                            directory::adoptCluster,
+                            StartupAddresses.checkList(
+                                    directory, StoredConfiguration.newest(log), options.begin(), raftAddress),
+                            loopbackProblem),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
                     engine,
                     log,

@@ -1,12 +1,15 @@
 package io.raftqueue.internal.replica.status;
 
 import io.raftqueue.ErrorCode;
+import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.membership.JoinProblem;
+import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.text.TimeText;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -141,8 +144,12 @@ final class Readiness {
      * needs no restart.
      */
     private String silentVoters(ReplicaView f) {
-        String silent = f.cluster().members().stream()
+        List<MemberStatus> voters = f.cluster().members().stream()
                 .filter(member -> member.voter() && !member.reachable())
+                .toList();
+        String unlisted = new MembersList(source.self().begin())
+                .describeUnlisted(voters.stream().map(MemberStatus::id).toList());
+        String silent = voters.stream()
                 .map(member -> member.id() + " at " + member.raftAddress() + " ("
                         + describeConnection(member.raftAddress()) + ")")
                 .collect(Collectors.joining(", "));
@@ -150,7 +157,8 @@ final class Readiness {
                 ? ""
                 : ": no response from " + silent
                         + "; start those that are not running, and if all have moved, give each node the "
-                        + "new -members";
+                        + "new -members" + (unlisted == null ? "" : "; " + unlisted)
+                        + source.self().loopbackAdvice();
     }
 
     private String describeConnection(String raftAddress) {

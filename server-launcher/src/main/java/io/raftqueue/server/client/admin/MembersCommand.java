@@ -159,11 +159,16 @@ public final class MembersCommand implements Callable<Integer> {
     /** Sends the request to the leader, because only the leader can transfer leadership. */
     private static NodeClient.Response postToLeader(ClusterClient client, String leader, String http, String path)
             throws InterruptedException {
+        if (http.isEmpty()) {
+            throw CommandFailure.runtime("only the leader can transfer leadership, and " + leader
+                    + " advertises no HTTP address: set --server to that of its HttpAdapter, or build its node with"
+                    + " httpAddress(\"host:port\")");
+        }
         try {
             return client.node().post(HostPort.parse(http, HostPort.Use.CONNECT), path, "");
         } catch (IOException | IllegalArgumentException e) {
             throw CommandFailure.runtime("only the leader can transfer leadership, and " + leader
-                    + " is unreachable at " + Output.orDash(http)
+                    + " is unreachable at " + http
                     + " from here: set --server to its HTTP address, or run this on its machine");
         }
     }
