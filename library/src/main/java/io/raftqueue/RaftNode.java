@@ -186,7 +186,10 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * Shuts the node down gracefully: transfers leadership if it is the leader, completes in-flight requests, and
      * releases the directory. Callers that are waiting for a message get {@link ClosedException}. Idempotent.
      *
-     * <p>After closing the workers, this method waits up to 30 seconds for a hung disk. It then logs a warning and
+     * <p>If the majority needs this member while the workers of others are closing, it keeps running until they have
+     * finished, for at most their {@linkplain WorkerOptions#drain() drain} time and three seconds.
+     *
+     * <p>After that, this method waits up to 30 seconds for a hung disk. It then logs a warning and
      * returns; the directory and the Raft port are released when the disk responds.
      */
     @Override

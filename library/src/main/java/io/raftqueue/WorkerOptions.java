@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     waits for a thread. After this time the message may be redelivered even though its handler is still running, though
  *     not to another handler of this worker, and a warning shows the handler's stack. A message that got no thread is
  *     released
- * @param drain the graceful shutdown timeout: how long {@link Worker#close()} waits for running handlers
+ * @param drain the graceful shutdown timeout: how long {@link Worker#close()} waits for running handlers before it
+ *     interrupts them
  * @param executor runs the handlers, each as a separate task, or null for the library's threads
  * @param onFailure called when a handler throws, on the handler's thread and before the message is nacked, or null. For
  *     a {@link BatchHandler} it is called for each failed message. Failures are also logged, with up to ten stack
