@@ -101,7 +101,9 @@ enum Rule {
     /** The outcome of a message can be found by its key after the deduplication window. */
     KEEPS_OUTCOME_KEYS(CommandCodec.LEVEL_10),
     /** The takes of one request of a client are limited together: see {@link RequestTakes}. */
-    LIMITS_TAKES_OF_REQUEST(CommandCodec.LEVEL_10);
+    LIMITS_TAKES_OF_REQUEST(CommandCodec.LEVEL_10),
+    /** A tenant goes ahead of one with fewer leases only for its second lease, and only while no tenant holds two. */
+    OVERTAKES_ONE_AT_A_TIME(CommandCodec.LEVEL_11);
 
     /** The lowest level at which the rule holds. */
     final int level;

@@ -12,7 +12,7 @@ import io.raftqueue.internal.wire.WireReader;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +21,12 @@ import org.jspecify.annotations.Nullable;
  * each message that it is served. Its wait is the count of turn numbers from its own on. A tenant that has reached a limit
  * is passed over.
  *
- * <p>Within the highest priority, the longest wait is served. For a lease, the wait is divided by 4 if the tenant has one
- * lease more than the least-leased waiting tenant, and again by 32 for each further lease. A tie goes to the fewer leases.
- * Before {@link Rule#WEIGHS_LEASES}, only the least-leased tenants are served.
+ * <p>Within the highest priority, a take serves the tenant with the longest wait. A lease serves the least-leased tenant, and among
+ * those the longest wait. So that one long job does not stop its tenant, a tenant with a single lease goes first once it has waited
+ * four times as long, unless some tenant holds two leases. Slow tenants therefore hold one handler each, and one more together.
+ *
+ * <p>Old entries replay by their own rules. Before {@link Rule#OVERTAKES_ONE_AT_A_TIME}, any tenant could go first, with its wait
+ * divided by 4 for its first extra lease and by 32 for each further one. Before {@link Rule#WEIGHS_LEASES}, none could.
  *
  * <p>The messages without a tenant are the tenant {@link #NONE}. They have no rows here, because most are in the queue's
  * range: the caller says what it has of them.
@@ -90,7 +93,7 @@ final class Tenants {
         }
     }
 
-    private final BooleanSupplier weighsLeases;
+    private final Predicate<Rule> rules;
     final TenantNames names = new TenantNames();
     final TenantBytes bytes = new TenantBytes();
     private final TenantBuckets buckets = new TenantBuckets();
@@ -121,9 +124,9 @@ final class Tenants {
     private long allDead;
     private long tenantsWithLeases;
 
-    /** @param weighsLeases whether {@link Rule#WEIGHS_LEASES} holds now */
-    Tenants(BooleanSupplier weighsLeases) {
-        this.weighsLeases = weighsLeases;
+    /** @param rules tells whether a rule holds now */
+    Tenants(Predicate<Rule> rules) {
+        this.rules = rules;
     }
 
     /** @param changes false while a snapshot with these settings is read */
@@ -188,7 +191,7 @@ final class Tenants {
         Waiting leastLeased = earlier(first, none);
         Row second = first.next();
         boolean contested = none != null || (second != null && competes(second.get(0), priority));
-        Waiting chosen = contested && weighsLeases.getAsBoolean()
+        Waiting chosen = contested && rules.test(Rule.WEIGHS_LEASES)
                 ? longestWaiting(kind, leastLeased, none, leasedInQueue)
                 : leastLeased;
         return new Choice(chosen.tenant(), priority, contested);
@@ -213,7 +216,7 @@ final class Tenants {
             long wait = waitOf(rival);
             if (kind != DeliveryMode.Kind.TAKE) {
                 long extra = rival.rank() - leastLeased.rank();
-                if (extra > MAX_EXTRA_LEASES || !leavesHandlers(kind, leasedAt(rival.rank()), extra, leasedInQueue)) {
+                if (!mayOvertake(kind, leasedAt(rival.rank()), extra, leasedInQueue)) {
                     break;
                 }
                 wait >>= FIRST_LEASE_SHIFT + FURTHER_LEASE_SHIFT * (extra - 1);
@@ -237,15 +240,19 @@ final class Tenants {
     }
 
     /**
-     * Whether a tenant may go ahead of one with {@code extra} leases fewer. The state does not know the number of handlers,
-     * so it assumes that this lease is for the last one. Several slow tenants could also collect all handlers together, so
-     * they stop once half of the leases are not the first of their tenant.
+     * Whether a tenant may go ahead of one with {@code extra} leases fewer. The state does not know the number of handlers, so
+     * it assumes that this lease is for the last one: the tenant must not hold all leases. An undeleted SQS message is exempt,
+     * because it occupies no consumer.
      */
-    private boolean leavesHandlers(DeliveryMode.Kind kind, long leased, long extra, int leasedInQueue) {
+    private boolean mayOvertake(DeliveryMode.Kind kind, long leased, long extra, int leasedInQueue) {
+        long holders = tenantsWithLeases + (leasedInQueue > allLeased ? 1 : 0);
+        if (rules.test(Rule.OVERTAKES_ONE_AT_A_TIME) && leasedInQueue > holders) {
+            return false; // some tenant holds two leases
+        }
         if (extra == 1) {
             return leased < leasedInQueue || kind == DeliveryMode.Kind.SQS_RECEIVE;
         }
-        return 2 * (tenantsWithLeases + (leasedInQueue > allLeased ? 1 : 0)) > leasedInQueue;
+        return extra <= MAX_EXTRA_LEASES && 2 * holders > leasedInQueue;
     }
 
     private static long rank(int priority, long leased) {
@@ -407,7 +414,7 @@ final class Tenants {
             return;
         }
         if (counts.turn == 0) {
-            if (live.isEmpty() && weighsLeases.getAsBoolean()) {
+            if (live.isEmpty() && rules.test(Rule.WEIGHS_LEASES)) {
                 turnOfNone = lastTurn; // the messages without a tenant have waited for nobody so far
             }
             counts.turn = ++lastTurn;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.packed.Image;
@@ -48,7 +49,7 @@ final class TrackedMessages {
     /** Null until the queue has a tenant, or a limit on their deliveries. */
     private @Nullable Tenants tenants;
 
-    private boolean weighsLeases;
+    private Rules rules = Rules.of(CommandCodec.MIN_LEVEL);
 
     private final int[] counts = new int[STATE_COUNT];
     private int available;
@@ -68,7 +69,7 @@ final class TrackedMessages {
     }
 
     void setRules(Rules rules) {
-        weighsLeases = rules.has(Rule.WEIGHS_LEASES);
+        this.rules = rules;
     }
 
     NameIndex names() {
@@ -82,7 +83,7 @@ final class TrackedMessages {
 
     Tenants useTenants() {
         if (tenants == null) {
-            tenants = new Tenants(() -> weighsLeases);
+            tenants = new Tenants(rule -> rules.has(rule));
         }
         return tenants;
     }

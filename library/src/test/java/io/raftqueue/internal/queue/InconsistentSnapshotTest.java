@@ -66,7 +66,7 @@ class InconsistentSnapshotTest {
             """)
     void tenantsThatContradictEachOther(String names, String buckets, String turns, String cause) {
         node.set("q", Setting.TENANT_RATE_MESSAGES, 1);
-        var tenants = new Tenants(() -> true);
+        var tenants = new Tenants(rule -> true);
         tenants.configure(queue("q").settings(), false);
         LongStream.of(1, 2)
                 .forEach(id -> tenants.update(id, id, null, queue("q").tracked.find(id)));

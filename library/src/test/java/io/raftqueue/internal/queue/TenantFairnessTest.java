@@ -32,7 +32,7 @@ class TenantFairnessTest {
     private static final long QUICK = 1;
     private static final long ENDLESS = 1_000_000_000;
 
-    /** The manual's bound for a tenant with at most one lease more than the least-leased tenant. */
+    /** The manual's bound for the least-leased tenants, and for one with a single lease while no tenant holds two. */
     private static final int MAX_ROUNDS = 5;
 
     @ParameterizedTest
@@ -86,17 +86,33 @@ class TenantFairnessTest {
 
         assertThat(simulation.mostLeased[0])
                 .isLessThan(handlers)
-                .isLessThanOrEqualTo(handlers / tenants + (slow == 100 ? 2 : 4));
+                .isLessThanOrEqualTo(Math.max(2, handlers / tenants + 1));
         assertThat(simulation.longestWait).isLessThanOrEqualTo(MAX_ROUNDS * tenants);
     }
 
-    @Test
-    void threeHangingTenantsLeaveOneOfEightHandlers() {
-        var simulation = new Simulation(8, 6);
+    /** Each slow tenant holds one handler, and one of them a second. */
+    @ParameterizedTest
+    @CsvSource({"1, 2, 1", "1, 4, 2", "2, 4, 1", "3, 8, 4", "4, 8, 3", "5, 8, 2", "6, 8, 1", "7, 9, 1", "8, 16, 7"})
+    void quickTenantsKeepTheirHandlersBesideSlowTenants(int slowTenants, int handlers, int kept) {
+        for (long slow : List.of(30L, 300L, ENDLESS)) {
+            var simulation = new Simulation(handlers, slowTenants + 10);
+
+            simulation.run(600, tenant -> tenant < slowTenants ? slow : QUICK);
+
+            assertThat(simulation.averageHandlersFrom(slowTenants))
+                    .as("beside jobs of length %s", slow)
+                    .isGreaterThan(0.95 * kept);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 7", "11, 4"})
+    void onlyOneOfThreeHangingTenantsGetsASecondHandlerFromLevel11(int level, int held) {
+        var simulation = new Simulation(8, 9, level);
 
         simulation.run(2_000, tenant -> tenant < 3 ? ENDLESS : QUICK);
 
-        assertThat(Arrays.stream(simulation.mostLeased, 0, 3).sum()).isEqualTo(7);
+        assertThat(Arrays.stream(simulation.mostLeased, 0, 3).sum()).isEqualTo(held);
     }
 
     @Test
@@ -167,6 +183,7 @@ class TenantFairnessTest {
         private final int handlers;
         private final int[] leased;
         private final int[] waits;
+        private final long[] handlerTime;
         private final List<Integer> senders = new ArrayList<>();
         private final PriorityQueue<Job> running = new PriorityQueue<>(Comparator.comparingLong(Job::end));
         private final Random jitter = new Random(1);
@@ -183,6 +200,7 @@ class TenantFairnessTest {
             mostLeased = new int[tenants];
             leased = new int[tenants];
             waits = new int[tenants];
+            handlerTime = new long[tenants];
             IntStream.range(0, 2 * tenants).forEach(i -> send(i % tenants));
             if (tenants > 1) { // the messages without a tenant have the first turn
                 node.apply(new Command.Take("q", 1, 0, true));
@@ -210,6 +228,7 @@ class TenantFairnessTest {
             for (int i = 0; i < jobs; i++) {
                 if (running.size() == handlers) {
                     Job done = running.remove();
+                    Arrays.setAll(handlerTime, tenant -> handlerTime[tenant] + leased[tenant] * (done.end() - now));
                     now = done.end();
                     node.ack("q", List.of(done.delivery()));
                     leased[done.tenant()]--;
@@ -226,12 +245,17 @@ class TenantFairnessTest {
 
         private void countWaits(int chosen) {
             int fewest = Arrays.stream(leased).min().orElseThrow();
+            boolean mayOvertake = running.size() > 1 && Arrays.stream(leased).allMatch(count -> count <= 1);
             for (int tenant = 0; tenant < leased.length; tenant++) {
-                boolean bounded =
-                        leased[tenant] == fewest || (leased[tenant] == fewest + 1 && leased[tenant] < running.size());
+                boolean bounded = leased[tenant] == fewest || mayOvertake;
                 waits[tenant] = bounded && tenant != chosen ? waits[tenant] + 1 : 0;
                 longestWait = Math.max(longestWait, waits[tenant]);
             }
+        }
+
+        /** Returns how many handlers the tenants from this one on have held, on average over time. */
+        double averageHandlersFrom(int firstTenant) {
+            return (double) Arrays.stream(handlerTime).skip(firstTenant).sum() / now;
         }
 
         double rateOfOthers() {

@@ -159,11 +159,10 @@ final class TenantModel {
         long wait = lastTurn - turns.getOrDefault(tenant, 0L) + 1;
         if (extraLeases == 0 || kind == DeliveryMode.Kind.TAKE) {
             return wait;
-        } else if (extraLeases == 1) {
-            return holders.equals(List.of(tenant)) && kind == DeliveryMode.Kind.LEASE ? 0 : wait / 4;
         }
-        long weighed = (long) (wait / (4 * Math.pow(32, extraLeases - 1.0)));
-        return weighed > 0 && 2 * Set.copyOf(holders).size() > holders.size() ? weighed : 0;
+        boolean someTenantHoldsTwo = Set.copyOf(holders).size() < holders.size();
+        boolean holdsTheOnlyLease = holders.size() == 1 && kind == DeliveryMode.Kind.LEASE;
+        return someTenantHoldsTwo || holdsTheOnlyLease ? 0 : wait / 4;
     }
 
     /** Returns how many of these messages may be delivered before the next turn: one, unless the first has no rival. */

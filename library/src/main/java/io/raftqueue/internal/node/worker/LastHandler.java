@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link SlowTenants} that keeps a tenant from the last handler while it holds up all the others. The queue
- * cannot do that alone: it takes each lease for a handler, also those of one batch or of a crashed worker.
+ * The part of {@link SlowTenants} that keeps the last free handler from the tenants whose slow jobs hold up all other
+ * handlers. The queue cannot do that alone, because it does not know how many handlers there are.
  *
  * <p>The tenant's messages are released once. If the queue offers them again before those of another tenant, they start.
  *
@@ -47,12 +47,13 @@ final class LastHandler<M extends HeldMessage> {
         if (!isOnlyOneLeft(concurrency)) {
             return null;
         }
-        Set<@Nullable String> occupying = tenantsOf(first);
+        Set<@Nullable String> occupying = new HashSet<>();
         for (Task<M> task : tasks.running()) {
             if (task.invocation().state != Invocation.State.RETURNED) {
-                occupying.retainAll(tenantsOf(task.invocation()));
+                occupying.addAll(tenantsOf(task.invocation()));
             }
         }
+        occupying.retainAll(tenantsOf(first));
         occupying.removeAll(served); // they have just been quick
         return released.addAll(occupying) ? each -> !Collections.disjoint(occupying, tenantsOf(each)) : null;
     }
