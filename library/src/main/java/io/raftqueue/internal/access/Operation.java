@@ -41,6 +41,11 @@ public enum Operation {
         return role;
     }
 
+    /** Whether the audit log records this operation whenever it is performed. The others are an application's traffic. */
+    public boolean isAdministrative() {
+        return this != SEND && this != RECEIVE && this != BROWSE;
+    }
+
     /**
      * Throws the caller's refusal unless it may perform this operation.
      *

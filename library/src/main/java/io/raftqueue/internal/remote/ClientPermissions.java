@@ -9,10 +9,13 @@ public interface ClientPermissions {
     boolean allows(ClientRole role, String queue);
 
     /**
-     * Whether a request that needs one of these roles for the queue is served. While tokens are not enforced yet, the
-     * server also counts the requests that it would reject.
+     * Whether a request that needs one of these roles for the queue is served. The server writes a refusal to
+     * the audit log. While tokens are not enforced yet, it counts the requests that it would reject.
      */
     default boolean admits(String queue, ClientRole... sufficient) {
         return Arrays.stream(sufficient).anyMatch(role -> allows(role, queue));
     }
+
+    /** Writes an administrative command of this client to the audit log, if the server has one. */
+    default void audit(String action) {}
 }

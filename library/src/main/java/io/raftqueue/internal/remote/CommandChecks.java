@@ -14,10 +14,11 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MetadataLimits;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Unsubscribe;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -145,34 +146,31 @@ public final class CommandChecks {
                         + "commands have since been applied; retry later");
     }
 
-    /** Returns short descriptions of the request's commands that require the admin role, or change subscriptions. */
-    public static List<String> adminCommands(ClientRequest request) {
-        return request instanceof ClientRequest.Apply apply
-                ? apply.batch().commands().stream()
-                        .filter(command -> isAdminCommand(command) || changesSubscriptions(command))
-                        .map(CommandChecks::describe)
-                        .toList()
-                : List.of();
-    }
-
-    private static boolean changesSubscriptions(Command command) {
-        return command instanceof Subscribe || command instanceof Unsubscribe;
+    /**
+     * Returns the result of a client's command. An administrative command is first written to the audit log with its outcome,
+     * unless the client lacked a role, which {@link ClientPermissions#admits} has recorded.
+     */
+    public static CompletableFuture<Result> audited(
+            Command command, CompletableFuture<Result> result, ClientPermissions permissions) {
+        if (command.isInternal() || !operation(command).isAdministrative()) {
+            return result;
+        }
+        return result.whenComplete((applied, failure) -> {
+            if (!(failure instanceof NotAllowedException)) {
+                permissions.audit(
+                        describe(command) + (failure != null || applied instanceof Result.Refused ? " failed" : ""));
+            }
+        });
     }
 
     private static String describe(Command command) {
         var text = new StringBuilder(command.getClass().getSimpleName() + " " + command.queue());
-        if (changesSubscriptions(command)) {
+        if (command instanceof Subscribe || command instanceof Unsubscribe) {
             command.forEachOtherQueue(subscriber -> text.append(' ').append(subscriber));
+        } else if (command instanceof CancelMessage cancel) {
+            text.append(' ').append(cancel.id());
         }
         return text.toString();
-    }
-
-    private static boolean isAdminCommand(Command command) {
-        try {
-            return role(command) == ClientRole.ADMIN;
-        } catch (IllegalArgumentException refused) {
-            return false;
-        }
     }
 
     /** Returns the role that a client needs for the command's queue. */

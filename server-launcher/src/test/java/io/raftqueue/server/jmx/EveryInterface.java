@@ -61,7 +61,8 @@ final class EveryInterface implements AutoCloseable {
 
     final RaftNode node;
     final AccessList access;
-    private final HttpAdapter http;
+    private final Path accessFile;
+    private HttpAdapter http;
     private final NodeBeans beans;
     private final Map<String, String> tokens = new LinkedHashMap<>();
     private final Map<String, RaftQueueClient> clients = new LinkedHashMap<>();
@@ -90,7 +91,22 @@ final class EveryInterface implements AutoCloseable {
         node = start.get();
         node.awaitReady(WAIT);
         beans = NodeBeans.register(node);
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").access(file).start();
+        accessFile = file;
+        http = startHttp();
+    }
+
+    private HttpAdapter startHttp() {
+        return HttpAdapter.builder(node)
+                .address("127.0.0.1:0")
+                .access(accessFile)
+                .start();
+    }
+
+    void restartHttp() {
+        clients.values().forEach(RaftQueueClient::close);
+        clients.clear();
+        http.close();
+        http = startHttp();
     }
 
     /** @param request the method, the path and the optional body, separated by spaces */

@@ -616,6 +616,52 @@ class SameAccessEverywhereTest {
         }
     }
 
+    /** A refusal has one line. A change that succeeds has one if it is administrative or comes over JMX. */
+    @ParameterizedTest
+    @MethodSource("rows")
+    void theAuditLogTellsWhatHappened(Row row) throws Throwable {
+        for (var call : row.calls.entrySet()) {
+            server.restartHttp(); // otherwise the rate limit hides the refusal
+            if (row.outcome == Outcome.SERVED) {
+                assertThat(auditLines(row, call.getValue(), row.allowed.equals(OPS) ? "shop" : "reader"))
+                        .as("a refusal through %s", call.getKey())
+                        .singleElement()
+                        .asString()
+                        .contains("refused");
+            }
+
+            List<String> lines = auditLines(row, call.getValue(), "ops");
+
+            if (row.outcome != Outcome.SERVED) {
+                assertThat(lines)
+                        .as("a failure through %s", call.getKey())
+                        .allMatch(line -> line.matches(".* (failed|4\\d\\d)"));
+            } else if (isAdministrative(row) || call.getKey().startsWith("JMX")) {
+                assertThat(lines)
+                        .as("a change through %s", call.getKey())
+                        .isNotEmpty()
+                        .noneMatch(line -> line.matches(".* (refused.*|failed|4\\d\\d)"));
+            } else {
+                assertThat(lines).as("traffic through %s", call.getKey()).isEmpty();
+            }
+        }
+    }
+
+    private static boolean isAdministrative(Row row) {
+        return Stream.concat(sending(), receiving()).noneMatch(other -> other.title.equals(row.title));
+    }
+
+    private static List<String> auditLines(Row row, Call call, String client) throws Throwable {
+        var subject = new Subject();
+        row.preparation.accept(subject);
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            call.make(client, subject);
+            return audit.drain().stream()
+                    .filter(line -> line.contains(client + " from "))
+                    .toList();
+        }
+    }
+
     @Test
     void everyChangingRouteAndBeanOperationOfAQueueHasARow() throws Exception {
         List<String> forms = rows().flatMap(row -> row.calls.keySet().stream()).toList();

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AccessControl {
     public static final int NO_TOKEN = 401;
+    private static final int FORBIDDEN = 403;
     private static final String BEARER = "bearer ";
     private static final String BASIC = "basic ";
 
@@ -113,10 +114,12 @@ public final class AccessControl {
                 : token == null
                         ? "the Authorization header is neither Bearer, nor Basic with a token as password"
                         : "this token is not in the access file of this node";
-        call.principal(
-                prefers()
-                        ? new Principal(client, true, authError, countTokenlessOnce())
-                        : new Principal(client, false, authError));
+        call.principal(new Principal(
+                client,
+                prefers(),
+                authError,
+                prefers() ? countTokenlessOnce() : () -> {},
+                (role, queue) -> auditMissingRole(call, role, queue)));
         if (client != null) {
             authenticated.put(call, list); // last, because from here on refresh() may replace the principal
         }
@@ -182,16 +185,22 @@ public final class AccessControl {
         }
     }
 
-    /** Writes a rejection to the audit log, and returns it. */
+    /** Writes a rejection to the audit log, and returns it. {@link Principal#admits} does so itself for a missing role. */
     public Problem.Rejection audited(Problem.Rejection rejection, AuthContext call) {
-        if (rejectionLog.tryAcquire(call.peer())) {
-            Audit.log(
-                    call.principal().name(),
-                    call.peer(),
-                    // Omit the query, which may contain an error text and thus part of a message.
-                    "refused with " + rejection.response().status() + ": " + call.summary());
-        }
+        auditRefusal(call, rejection.response().status(), "");
         return rejection;
+    }
+
+    private void auditMissingRole(AuthContext call, ClientRole role, String queue) {
+        boolean inSummary = List.of(call.summary().split("[ /]", -1)).contains(queue);
+        auditRefusal(call, FORBIDDEN, inSummary ? "" : " (needs role " + role.word() + " for queue " + queue + ")");
+    }
+
+    private void auditRefusal(AuthContext call, int status, String reason) {
+        if (rejectionLog.tryAcquire(call.peer())) {
+            // Omit the query, which may contain an error text and thus part of a message.
+            Audit.log(call.principal().name(), call.peer(), "refused with " + status + ": " + call.summary() + reason);
+        }
     }
 
     public void onComplete(AuthContext call) {
@@ -284,10 +293,10 @@ public final class AccessControl {
         return access == null ? null : access.list().digest();
     }
 
-    /** Writes an admin request to the audit log. */
+    /** Writes an administrative request to the audit log, unless it was refused, which has a rate-limited line of its own. */
     public void audit(AuthContext call, Response response) {
         int status = response.status();
-        if (access != null && call.permission().role() == ClientRole.ADMIN) {
+        if (access != null && call.permission().audited() && status != FORBIDDEN) {
             byte[] body = call.body();
             boolean logsBody =
                     body.length > 0 && status < 300 && !call.permission().hasPayload();

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param role null if no particular role is required
  * @param queue the queue of {@link Scope#NAMED_QUEUE}, otherwise empty
  * @param hasPayload whether the body of an admin request is a message payload, which the audit log must omit
+ * @param audited whether every request is written to the audit log
  */
-public record Permission(@Nullable ClientRole role, Scope scope, String queue, boolean hasPayload) {
+public record Permission(@Nullable ClientRole role, Scope scope, String queue, boolean hasPayload, boolean audited) {
     private Permission(@Nullable ClientRole role, Scope scope, String queue) {
-        this(role, scope, queue, false);
+        this(role, scope, queue, false, role == ClientRole.ADMIN);
     }
 
     /** The queues for which the role is required. */
@@ -45,7 +46,7 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue, b
     }
 
     public static Permission onQueueInPath(Operation operation) {
-        return new Permission(operation.role(), Scope.QUEUE_IN_PATH, "");
+        return new Permission(operation.role(), Scope.QUEUE_IN_PATH, "", false, operation.isAdministrative());
     }
 
     public static Permission onQueue(ClientRole role, String queue) {
@@ -54,7 +55,7 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue, b
 
     /** Returns a copy for a route whose body is a message payload. */
     public Permission withPayload() {
-        return new Permission(role, scope, queue, true);
+        return new Permission(role, scope, queue, true, audited);
     }
 
     boolean requiresToken() {

@@ -8,6 +8,7 @@ import io.raftqueue.internal.access.VisibleNames;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.text.Name;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,17 +18,23 @@ import org.jspecify.annotations.Nullable;
  * @param unrestricted whether the caller has full access, because tokens are not enforced
  * @param authError why authentication failed, for the error message
  * @param onUnenforced runs when a check passes only because tokens are not enforced
+ * @param onRefused gets the missing role and the queue of each check that fails
  */
-public record Principal(@Nullable Client client, boolean unrestricted, String authError, Runnable onUnenforced) {
+public record Principal(
+        @Nullable Client client,
+        boolean unrestricted,
+        String authError,
+        Runnable onUnenforced,
+        BiConsumer<ClientRole, String> onRefused) {
     public static final Principal UNRESTRICTED = new Principal(null, true, "");
 
     Principal(@Nullable Client client, boolean unrestricted, String authError) {
-        this(client, unrestricted, authError, () -> {});
+        this(client, unrestricted, authError, () -> {}, (role, queue) -> {});
     }
 
     /** Returns the principal of the same request after it was authenticated again. */
     Principal withClient(@Nullable Client other, String otherAuthError) {
-        return new Principal(other, unrestricted, otherAuthError, onUnenforced);
+        return new Principal(other, unrestricted, otherAuthError, onUnenforced, onRefused);
     }
 
     /** Whether the caller is unauthenticated, in which case the server spends few resources on the request. */
@@ -59,7 +66,7 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
         return unrestricted || (client != null && client.mayEverywhere(role));
     }
 
-    /** Whether a request that needs one of these roles for the queue is served. */
+    /** Whether a request that needs one of these roles for the queue is served. A refusal is written to the audit log. */
     public boolean admits(String queue, ClientRole... sufficient) {
         for (ClientRole role : sufficient) {
             if (client != null && client.may(role, queue)) {
@@ -68,6 +75,8 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
         }
         if (unrestricted) {
             onUnenforced.run();
+        } else {
+            onRefused.accept(sufficient[0], queue);
         }
         return unrestricted;
     }

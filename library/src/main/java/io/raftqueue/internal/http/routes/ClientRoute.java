@@ -9,7 +9,6 @@ import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
-import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.Protocol;
 import io.raftqueue.internal.spi.ClientEndpoint;
 import io.raftqueue.internal.spi.InternalNode;
@@ -64,11 +63,10 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
         call.setTimeout(longPoll ? LONG_POLL_TIMEOUT : DEFAULT_TIMEOUT);
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
         call.responseMemory().expect(COPIES * service.estimateBytes(request));
-        List<String> adminActions = CommandChecks.adminCommands(request);
         String peerPort = Protocol.of(envelope.version()).reportsPeerPort() ? Integer.toString(call.peerPort()) : null;
         var endWait = new CompletableFuture<Void>();
         CompletableFuture<byte[]> response =
-                service.respond(envelope, clientLevel(call), new CallPermissions(call), endWait);
+                service.respond(envelope, clientLevel(call), new CallPermissions(call, accessControl), endWait);
         if (longPoll) {
             Runnable end = () -> endWait.complete(null);
             call.onDisconnect(true, end);
@@ -86,7 +84,6 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
                 // built.
                 call.responseMemory().expect(bytes.length);
             }
-            adminActions.forEach(action -> accessControl.auditAction(call, action));
             Response ok = Response.of(200, BYTES, bytes);
             return peerPort == null ? ok : ok.with(ClientRequest.PEER_PORT_HEADER, peerPort);
         });
@@ -128,7 +125,7 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
     }
 
     /** Asks for the principal each time, because it is replaced when the access file changes. */
-    private record CallPermissions(Call call) implements ClientPermissions {
+    private record CallPermissions(Call call, AccessControl accessControl) implements ClientPermissions {
         @Override
         public boolean allows(ClientRole role, String queue) {
             return call.principal().may(role, queue);
@@ -137,6 +134,11 @@ record ClientRoute(InternalNode node, AccessControl accessControl) {
         @Override
         public boolean admits(String queue, ClientRole... sufficient) {
             return call.principal().admits(queue, sufficient);
+        }
+
+        @Override
+        public void audit(String action) {
+            accessControl.auditAction(call, action);
         }
     }
 }

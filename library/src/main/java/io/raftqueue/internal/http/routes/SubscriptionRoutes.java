@@ -8,7 +8,6 @@ import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
@@ -21,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes for the subscriptions of a topic. */
-record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl accessControl) {
+record SubscriptionRoutes(InternalNode node, QueueRoutes queues) {
     void addTo(RestRoutes routes) {
         Permission subscribe = Permission.onQueueInPath(Operation.SUBSCRIBE);
         routes.read("/queues/{}/subscriptions", Permission.onQueueInPath(Operation.BROWSE), this::list);
@@ -72,7 +71,6 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
         } catch (IOException e) {
             throw malformed("{\"filter\":{\"type\":[\"paid\",\"refunded\"]},\"dropWhenFull\":true}", e);
         }
-        String action = call.summary() + " " + subscription;
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
             List<SubscriptionStatus> before = topic.subscriptions();
             boolean exists =
@@ -80,7 +78,6 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
             topic.addSubscription(subscription);
             node.subscriptionWarnings(topic.name(), before, List.of(subscription))
                     .forEach(call::warn);
-            accessControl.auditAction(call, action);
             return Response.empty(exists ? 204 : 201);
         });
     }
@@ -91,12 +88,10 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
         Unsupported.rejectConditions(call);
         String subscriber = subscriber(call);
         authorize(call, Operation.SUBSCRIBE, subscriber);
-        String action = call.summary();
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
             if (!topic.removeSubscription(subscriber)) {
                 throw noSuchSubscription(topic.name(), subscriber);
             }
-            accessControl.auditAction(call, action);
             return Response.empty(204);
         });
     }
@@ -123,13 +118,8 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl a
         return Uri.queueName(call.uri().path().get(3));
     }
 
-    private void authorize(Call call, Operation operation, String subscriber) {
-        String topic = QueueRoutes.name(call);
-        try {
-            operation.authorize(call.principal()::check, topic, subscriber);
-        } catch (Problem.Rejection rejection) {
-            throw accessControl.audited(rejection, call);
-        }
+    private static void authorize(Call call, Operation operation, String subscriber) {
+        operation.authorize(call.principal()::check, QueueRoutes.name(call), subscriber);
     }
 
     private static Problem.Rejection malformed(String example, IOException cause) {

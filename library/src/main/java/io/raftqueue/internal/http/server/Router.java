@@ -131,6 +131,9 @@ record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, A
             });
         } catch (RuntimeException | Error e) {
             call.connection().markIdle();
+            if (e instanceof RuntimeException) {
+                accessControl.audit(call, Problem.of(e));
+            }
             throw e;
         }
     }

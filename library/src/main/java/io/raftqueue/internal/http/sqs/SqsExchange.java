@@ -114,7 +114,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
                         "SQS is available once the cluster has a leader and all its nodes run release 0.3.0 or later");
             }
             call.setTimeout(TIMEOUT);
-            return run(new SqsRequest(call, action, parameters, queues, server.accessControl(), wire, requestId))
+            return run(new SqsRequest(call, action, parameters, queues, wire, requestId))
                     .exceptionally(failure -> failed(call, failure));
         } catch (RuntimeException e) {
             return CompletableFuture.completedFuture(failed(call, e));

@@ -3,10 +3,8 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
-import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.RawQueues;
@@ -20,14 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An authenticated and parsed request, with what its action needs to find its queue and to respond. */
-record SqsRequest(
-        Call call,
-        Action action,
-        Struct parameters,
-        RawQueues queues,
-        AccessControl accessControl,
-        WireFormat wire,
-        String requestId) {
+record SqsRequest(Call call, Action action, Struct parameters, RawQueues queues, WireFormat wire, String requestId) {
     /** Returns the queue that {@code QueueUrl} or else the path names, if the client may use it for this action. */
     String queue() {
         List<String> path = call.uri().path();
@@ -46,7 +37,7 @@ record SqsRequest(
         if (action.operation != null) {
             authorize(action.operation, queue, null);
         } else if (!call.principal().admits(queue, ClientRole.values())) {
-            throw accessControl.audited(call.principal().forbidden(ClientRole.BROWSE, queue), call);
+            throw call.principal().forbidden(ClientRole.BROWSE, queue);
         }
         return queue;
     }
@@ -61,11 +52,7 @@ record SqsRequest(
      * access file changes while the request waits.
      */
     void authorize(Operation operation, String queue, @Nullable String otherQueue) {
-        try {
-            operation.authorize(call.principal()::check, queue, otherQueue);
-        } catch (Problem.Rejection rejection) {
-            throw accessControl.audited(rejection, call);
-        }
+        operation.authorize(call.principal()::check, queue, otherQueue);
         call.permission(Permission.onQueue(operation.role(), queue).withPayload());
     }
 

@@ -114,7 +114,7 @@ final class ClientWrites {
                 var unused = result.whenComplete((fetched, failure) -> waiting.onFetched(command.queue()));
             }
             queues.add(command.queue());
-            results.add(result);
+            results.add(CommandChecks.audited(command, result, permissions));
         }
         return responses.applied(
                 queues, results, i -> CommandChecks.role(commands.get(i)) == ClientRole.RECEIVE, 0, commands);

@@ -46,15 +46,7 @@ record OutcomeRequests(
     /** @param endWait see {@link ClientService#respond} */
     CompletableFuture<ProtocolResponse> handle(
             GetOutcomes request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
-        Map<Integer, ClientFailure> refused = new HashMap<>();
-        for (int i = 0; i < request.lookups().size(); i++) {
-            try {
-                CommandChecks.check(
-                        permissions, ClientRole.BROWSE, request.lookups().get(i).queue());
-            } catch (NotAllowedException rejection) {
-                refused.put(i + 1, ClientFailure.of(rejection)); // the others belong to other callers, who ask again
-            }
-        }
+        Map<Integer, ClientFailure> refused = refusals(request, permissions);
         if (!refused.isEmpty()) {
             return CompletableFuture.completedFuture(responses.stats(List.of(), refused));
         }
@@ -65,7 +57,26 @@ record OutcomeRequests(
                 .thenCompose(upToDate ->
                         request.waitMillis() == 0 ? member.outcomes(request.lookups()) : await(request, endWait))
                 .whenComplete((outcomes, failure) -> waits.add(-bytes))
-                .thenApplyAsync(this::withBodies, readers);
+                .thenApplyAsync(
+                        outcomes -> {
+                            // The token may have lost a role during the wait.
+                            Map<Integer, ClientFailure> refusedNow = refusals(request, permissions);
+                            return refusedNow.isEmpty() ? withBodies(outcomes) : responses.stats(List.of(), refusedNow);
+                        },
+                        readers);
+    }
+
+    private static Map<Integer, ClientFailure> refusals(GetOutcomes request, ClientPermissions permissions) {
+        Map<Integer, ClientFailure> refused = new HashMap<>();
+        for (int i = 0; i < request.lookups().size(); i++) {
+            try {
+                CommandChecks.check(
+                        permissions, ClientRole.BROWSE, request.lookups().get(i).queue());
+            } catch (NotAllowedException rejection) {
+                refused.put(i + 1, ClientFailure.of(rejection)); // the others belong to other callers, who ask again
+            }
+        }
+        return refused;
     }
 
     /** The client keeps the waits that are refused, and asks again until their deadlines. */

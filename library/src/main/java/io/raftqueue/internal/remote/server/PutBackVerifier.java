@@ -53,7 +53,7 @@ record PutBackVerifier(QueueBackend backend, ClusterMember member) {
             }
         }
         long id = findForged(command, permissions);
-        if (id > 0 && !wasDeleted(putBack)) {
+        if (id > 0 && !wasDeleted(putBack) && !permissions.admits(command.queue(), ClientRole.SEND)) {
             throw new NotAllowedException(
                     ErrorCause.of(ErrorCode.NOT_ALLOWED, command.queue()),
                     "not applied: no client took message " + id + " from queue " + command.queue()

@@ -51,6 +51,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -421,6 +422,21 @@ class ClientServiceTest {
         clock.advance(ofSeconds(1));
 
         assertThat(wait.join().results()).containsExactly(new Result.LookedUp(List.of()));
+    }
+
+    @Test
+    void waitForAnOutcomeRevealsNothingAfterItsTokenWasNarrowed() {
+        given(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 60_000L)), SEND);
+        var mayBrowse = new AtomicBoolean(true);
+        permissions = (role, queue) -> mayBrowse.get();
+        var wait = start(new GetOutcomes(List.of(new OutcomeLookup("q", 1)), 30_000));
+
+        mayBrowse.set(false);
+        given(new Command.Take("q", 1));
+        clock.advance(ofSeconds(30));
+
+        assertThat(wait.join().results()).isEmpty();
+        assertThat(wait.join().failures().get(1).kind()).isEqualTo(ClientFailure.Kind.NOT_ALLOWED);
     }
 
     static Stream<Command> sendsThatNameASource() {

@@ -64,6 +64,6 @@ public final class OutcomeCommand extends SingleQueueCommand {
                 return outcome.exitCode();
             }
         }
-        return outcomes.print(outcome, out);
+        return outcomes.print(outcome, out, resultOnly ? out::exactly : out::untrusted);
     }
 }

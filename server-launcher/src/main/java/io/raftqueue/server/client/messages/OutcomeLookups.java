@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * Looks up the outcomes of one queue over the HTTP API, which every proxy forwards.
@@ -142,13 +143,17 @@ record OutcomeLookups(ClusterClient cluster, String queue, boolean asJson) {
                 + "): use the same release as the nodes");
     }
 
-    /** Prints the JSON; or else the result, and on stderr why there is none. Returns the exit code. */
-    int print(Outcome outcome, Output out) {
+    /**
+     * Prints the JSON; or else the result, and on stderr why there is none. Returns the exit code.
+     *
+     * @param resultPrinter prints the bytes of the result
+     */
+    int print(Outcome outcome, Output out, Consumer<byte[]> resultPrinter) {
         String result = outcome.text("resultBase64");
         if (asJson) {
             out.printResult(outcome.json());
         } else if (!result.isEmpty()) {
-            out.exactly(Base64.getDecoder().decode(result));
+            resultPrinter.accept(Base64.getDecoder().decode(result));
         } else if (outcome.exitCode() != 0) {
             out.note(outcome.summary());
         }

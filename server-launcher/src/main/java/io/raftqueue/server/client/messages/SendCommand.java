@@ -210,7 +210,8 @@ public final class SendCommand implements Callable<Integer> {
             id = sendOne(sender, body, options);
         }
         try {
-            return outcomes.print(outcomes.byId(id, maxWait), server.output());
+            Output out = server.output();
+            return outcomes.print(outcomes.byId(id, maxWait), out, out::untrusted);
         } catch (CommandFailure e) {
             throw e.exitCode() == 0
                     ? e

@@ -11,6 +11,8 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
@@ -120,6 +122,22 @@ public final class Output {
             out.println();
         }
         flush();
+    }
+
+    /** Prints what a worker has written: unchanged into a file or pipe, and on a terminal with its control characters escaped. */
+    public void untrusted(byte[] body) {
+        if (isTerminal(1)) {
+            lines(new String(body, StandardCharsets.UTF_8)
+                    .lines()
+                    .map(Output::escapeExceptTabs)
+                    .toList());
+        } else {
+            exactly(body);
+        }
+    }
+
+    private static String escapeExceptTabs(String line) {
+        return Stream.of(line.split("\t", -1)).map(Output::escapeControls).collect(Collectors.joining("\t"));
     }
 
     private void writeRaw(byte[] body) {
