@@ -7,6 +7,7 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.AccessKey;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,6 +63,10 @@ final class EveryInterface implements AutoCloseable {
 
     final RaftNode node;
     final AccessList access;
+
+    /** All that the callers were told about the calls that were not served. */
+    final List<String> refusals = new ArrayList<>();
+
     private final Path accessFile;
     private HttpAdapter http;
     private final NodeBeans beans;
@@ -133,7 +139,10 @@ final class EveryInterface implements AutoCloseable {
         return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
     }
 
-    private static Outcome outcome(HttpResponse<String> response) {
+    private Outcome outcome(HttpResponse<String> response) {
+        if (response.statusCode() >= 400) {
+            refusals.add(response.body());
+        }
         return switch (response.statusCode()) {
             case 200, 201, 202, 204 -> Outcome.SERVED;
             case 400, 404, 409, 413 -> Outcome.INVALID;
@@ -197,10 +206,11 @@ final class EveryInterface implements AutoCloseable {
         return new GuardedConnection(rmi, client, Map.of(), () -> current.get().lookUp(caller));
     }
 
-    private static Outcome outcome(RuntimeException thrown) {
+    private Outcome outcome(RuntimeException thrown) {
         Throwable cause = thrown instanceof CompletionException || thrown instanceof RuntimeMBeanException
                 ? thrown.getCause()
                 : thrown;
+        refusals.add(cause + (cause instanceof RaftQueueException refusal ? " " + refusal.errorCause() : ""));
         if (cause instanceof NotAllowedException || cause instanceof SecurityException) {
             return Outcome.DENIED;
         } else if (cause instanceof IllegalArgumentException || cause instanceof MessageTooLargeException) {

@@ -647,6 +647,31 @@ class SameAccessEverywhereTest {
         }
     }
 
+    /** Queues that the caller may not see feed the subject, which makes many operations fail because of them. */
+    @ParameterizedTest
+    @MethodSource("rows")
+    void aRefusalNamesNothingThatItsCallerMayNotSee(Row row) throws Throwable {
+        for (var call : row.calls.entrySet()) {
+            var subject = new Subject();
+            row.preparation.accept(subject);
+            if (subject.queue.subscriptions().isEmpty()) {
+                local("secret-topic-" + subject.name).addSubscription(Subscription.of(subject.name));
+                local("secret-source-" + subject.name).changeSettings(Map.of("deadLetterQueue", subject.name));
+            } else {
+                local("secret-source-" + subject.name).addSubscription(Subscription.of("shop-mail"));
+            }
+            server.refusals.clear();
+
+            try {
+                call.getValue().make("shop-only", subject);
+            } catch (InstanceNotFoundException invisibleNodeBean) {
+                server.refusals.add(invisibleNodeBean.getMessage());
+            }
+
+            assertThat(server.refusals).as(call.getKey()).noneMatch(text -> text.contains("secret"));
+        }
+    }
+
     private static boolean isAdministrative(Row row) {
         return Stream.concat(sending(), receiving()).noneMatch(other -> other.title.equals(row.title));
     }
