@@ -9,8 +9,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -121,6 +124,28 @@ final class MySqlDialect implements OutboxDialect {
                 "SELECT LOWER(GROUP_CONCAT(COALESCE(column_name, '') ORDER BY seq_in_index)) FROM information_schema.statistics"
                         + where(table) + " GROUP BY index_name HAVING MAX(sub_part) IS NULL",
                 (result, number) -> result.getString(1).replaceFirst(",seq$", ""));
+    }
+
+    /** With the statistics of an empty table, the optimizer sorts the whole backlog instead of reading the start of an index. */
+    @Override
+    public Map<String, String> indexHints(JdbcTemplate jdbc, String table) {
+        Map<String, String> orders = new HashMap<>();
+        for (Map<String, Object> column : jdbc.queryForList(
+                "SELECT * FROM information_schema.statistics" + where(table) + " ORDER BY seq_in_index")) {
+            // A hint for an index that is invisible (MySQL) or ignored (MariaDB) is an error.
+            if (!"NO".equals(column.get("is_visible"))
+                    && !"YES".equals(column.get("ignored"))
+                    && column.get("sub_part") == null) {
+                orders.merge(
+                        String.valueOf(column.get("index_name")),
+                        String.valueOf(column.get("column_name")).toLowerCase(Locale.ROOT),
+                        (earlier, next) -> earlier + ", " + next);
+            }
+        }
+        Map<String, String> hints = new HashMap<>();
+        orders.forEach((index, order) -> hints.put(order, " FORCE INDEX (`" + index.replace("`", "``") + "`)"));
+        hints.remove("seq"); // the table itself has this order
+        return hints;
     }
 
     @Override

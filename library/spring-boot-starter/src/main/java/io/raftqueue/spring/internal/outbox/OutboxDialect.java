@@ -6,6 +6,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
@@ -71,6 +72,11 @@ interface OutboxDialect {
     /** Returns the columns, in lower case, for which an index has the rows in the order of that column and {@code seq}. */
     List<String> indexedColumns(JdbcTemplate jdbc, String table);
 
+    /** Returns the hints that follow the table's name to make a query read an index, by the {@code ORDER BY} list of that index. */
+    default Map<String, String> indexHints(JdbcTemplate jdbc, String table) {
+        return Map.of();
+    }
+
     /** Returns the statement that adds an index, if possible without blocking the application. */
     String addIndex(String table, OutboxIndex index);
 
@@ -94,7 +100,7 @@ interface OutboxDialect {
         return dot < 0 ? current : "'" + table.substring(0, dot) + "'";
     }
 
-    /** Makes the current transaction read in the order of an index, instead of sorting. */
+    /** Makes the current transaction read in the order of an index, instead of scanning the table or sorting. */
     default void preferIndexOrder(JdbcTemplate jdbc) {}
 
     /** Returns what is stored in the column {@code order_key}. */
@@ -180,10 +186,13 @@ interface OutboxDialect {
                     + "'::regclass";
         }
 
-        /** The statistics and the cached plans of an outbox are those of an empty table, which is quickly sorted. */
+        /** The statistics and the cached plans of an outbox are those of an empty table, which is quickly scanned and sorted. */
         @Override
         public void preferIndexOrder(JdbcTemplate jdbc) {
-            jdbc.execute("SET LOCAL enable_sort = off");
+            // A plan that needs a disabled step counts as so costly that PostgreSQL 11 and later would compile it each
+            // time.
+            jdbc.execute("SELECT set_config('enable_sort', 'off', true), set_config('enable_seqscan', 'off', true),"
+                    + " CASE WHEN current_setting('jit', true) IS NOT NULL THEN set_config('jit', 'off', true) END");
         }
     }
 

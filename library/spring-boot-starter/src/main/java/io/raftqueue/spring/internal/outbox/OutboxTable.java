@@ -73,6 +73,7 @@ public final class OutboxTable {
     private final Set<OutboxIndex> advised = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Database database;
     private volatile Set<String> indexedColumns = Set.of();
+    private volatile Map<String, String> indexHints = Map.of();
     private volatile @Nullable OutboxLocation relayLocation;
 
     /** The queue after which the next search by queue begins, so that the queues take turns. */
@@ -222,6 +223,7 @@ public final class OutboxTable {
 
     void findIndexes() {
         indexedColumns = Set.copyOf(dialect().indexedColumns(jdbc, name));
+        indexHints = dialect().indexHints(jdbc, name);
         advise(OutboxIndex.QUEUES);
     }
 
@@ -519,8 +521,8 @@ public final class OutboxTable {
     /** Returns rows that are not parked, without locking them. Each condition begins with {@code AND}. */
     List<OutboxCandidate> select(String conditions, Collection<?> parameters, String order, int limit) {
         return jdbc.query(
-                "SELECT " + OutboxCandidate.COLUMNS + " FROM " + name + " WHERE error IS NULL" + conditions
-                        + " ORDER BY " + order + " LIMIT " + limit,
+                "SELECT " + OutboxCandidate.COLUMNS + " FROM " + name + indexHints.getOrDefault(order, "")
+                        + " WHERE error IS NULL" + conditions + " ORDER BY " + order + " LIMIT " + limit,
                 OutboxCandidate::read,
                 parameters.toArray());
     }

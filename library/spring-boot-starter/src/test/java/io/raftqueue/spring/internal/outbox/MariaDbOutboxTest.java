@@ -75,6 +75,13 @@ class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
     @Test
     @Tag("gate")
     @Override
+    void aRoundDoesNotReadABacklogThatTheStatisticsDoNotKnow() {
+        super.aRoundDoesNotReadABacklogThatTheStatisticsDoNotKnow();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
     void aTransactionThatIsRoutedAwayFromTheRelayIsRefused() {
         super.aTransactionThatIsRoutedAwayFromTheRelayIsRefused();
     }

@@ -96,6 +96,11 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     }
 
     @Override
+    String analyze() {
+        return "ANALYZE TABLE raftqueue_outbox";
+    }
+
+    @Override
     String limitLockWaits() {
         return "SET lock_wait_timeout = 1";
     }

@@ -65,6 +65,11 @@ class PostgresOutboxTest extends ServerOutboxTest {
     }
 
     @Override
+    String analyze() {
+        return "VACUUM ANALYZE raftqueue_outbox";
+    }
+
+    @Override
     String limitLockWaits() {
         return "SET lock_timeout = '100ms'";
     }

@@ -42,6 +42,9 @@ abstract class ServerOutboxTest extends OutboxTest {
     /** Returns a count that grows with each row that the current transaction reads. */
     abstract long rowsRead();
 
+    /** Returns the statement that updates the statistics of the outbox table. */
+    abstract String analyze();
+
     /** Returns a statement that makes a session give up soon on a locked table. */
     abstract String limitLockWaits();
 
@@ -161,6 +164,35 @@ abstract class ServerOutboxTest extends OutboxTest {
         OutboxTable table = table(Duration.ofMinutes(1));
         table.prepare(true);
         assertClaimsReadNoBacklog(table);
+    }
+
+    /** An outbox is usually analyzed while it is empty, and a database keeps the plans of statements that it has seen often. */
+    @Test
+    void aRoundDoesNotReadABacklogThatTheStatisticsDoNotKnow() {
+        dataSource.setMaximumPoolSize(1);
+        SteppedRelay relay = SteppedRelay.current(dataSource, "raftqueue_outbox", 10);
+        SendOptions tenant = NONE.key("mail").tenant("acme");
+        for (int round = 0; round < 15; round++) {
+            for (int i = 0; i < 10; i++) {
+                relay.insert("mails", tenant);
+            }
+            assertThat(relay.batch(rows -> true)).hasSize(10);
+            if (round == 0) {
+                relay.insert("mails", tenant);
+                jdbc.execute(analyze());
+                assertThat(relay.batch(rows -> true)).hasSize(1);
+            }
+        }
+        relay.insert("mails", tenant);
+        relay.multiplyTo(5_000);
+
+        long[] read = new long[1];
+        int rounds = 30;
+        for (int round = 0; round < rounds; round++) {
+            assertThat(relay.batch(rows -> true, () -> read[0] -= rowsRead(), () -> read[0] += rowsRead()))
+                    .hasSize(10);
+        }
+        assertThat(read[0] / rounds).as("rows read in a round").isBetween(10L, 1_500L);
     }
 
     @Test

@@ -116,12 +116,19 @@ final class SteppedRelay {
 
     /** Claims a batch, deletes it if the send succeeds, and returns it. */
     List<OutboxRow> batch(Predicate<List<OutboxRow>> send) {
+        return batch(send, () -> {}, () -> {});
+    }
+
+    /** Also runs an action at the start and at the end of the batch's transaction. */
+    List<OutboxRow> batch(Predicate<List<OutboxRow>> send, Runnable first, Runnable last) {
         List<OutboxRow> rows = new ArrayList<>();
         invokeMethod(table, "inTransaction", (BooleanSupplier) () -> {
+            first.run();
             List<OutboxRow> claimed = invokeMethod(table, "claim", batchSize, Set.of());
             if (rows.addAll(claimed) && send.test(rows)) {
                 invokeMethod(table, "delete", rows);
             }
+            last.run();
             return true;
         });
         assertThat(rows).hasSizeLessThanOrEqualTo(batchSize);
