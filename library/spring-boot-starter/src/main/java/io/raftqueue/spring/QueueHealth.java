@@ -7,6 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.spi.RawQueues;
@@ -109,7 +110,9 @@ final class QueueHealth {
 
     /** The status stays: other queues keep working, and the consumers of this instance may be what drains the queue. */
     private Report withHeapRefusals(Report report) {
-        if (!(provider instanceof InternalNode node)) {
+        InternalNode node =
+                provider instanceof InternalNode own ? own : internal instanceof MemberNode ? internal : null;
+        if (node == null) { // a client would need requests, and the role browse
             return report;
         }
 

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -327,6 +328,25 @@ class ModesTest {
                 .asString()
                 .contains("on reminders: resume or add consumers");
         assertThat(report.get().status()).isEqualTo(QueueHealth.Status.UP);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {RaftNode.class, QueueProvider.class})
+    void theHealthOfAWrappedNodeNamesItsRefusals(Class<?> type) {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
+        mails.changeSettings(Map.of("tenantMaxMessages", "1"));
+        mails.send("mail", SendOptions.none().tenant("acme"));
+        var wrapper = (QueueProvider) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) -> method.invoke(node, arguments));
+        var health = new QueueHealth(wrapper, new QueueConfigurer(wrapper, Map.of()));
+
+        await().atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThat(health.check(null).details().get("refusedTenants"))
+                        .asString()
+                        .contains("acme of queue mails"));
     }
 
     @Test
