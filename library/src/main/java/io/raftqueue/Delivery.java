@@ -92,6 +92,9 @@ public interface Delivery<T> extends AutoCloseable {
      * a second is written, the latest, and so is the last one before a nack, a release or a graceful shutdown. A failed write
      * is logged and repeated, also while a member still runs a release before 0.6.0.
      *
+     * <p>Report work only after its transaction has committed, because a rollback does not take the value back. The Spring Boot
+     * starter defers the value until the commit, if this delivery has read its checkpoint.
+     *
      * @param value of any type; it is encoded now, like a {@linkplain #setResult(Object) result}
      * @throws StaleDeliveryException if an earlier write or extension has found the message cancelled, with
      *     {@link ErrorCode#CANCELLED}, or the lease lost; or if the worker is {@linkplain Worker#close() closing} and its drain

@@ -18,6 +18,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.spi.FailureScope;
+import io.raftqueue.internal.spi.JobTransactions;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,9 @@ import org.slf4j.LoggerFactory;
  */
 final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedMessage.class);
+
+    /** While progress is deferred, how often the cluster is asked for a cancellation, which a write would have found. */
+    private static final long CANCELLATION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Leases<T> leases;
     final FetchedMessage fetched;
@@ -85,6 +90,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     private record ProgressChange(MessageBody value, long at) {}
 
     private volatile @Nullable ProgressChange progressChange;
+
+    /** Known from the first read of the checkpoint. A handler that never resumes shows its progress at once. */
+    private volatile JobTransactions transactions = JobTransactions.NONE;
+
+    private volatile long cancellationCheckedAt;
 
     private volatile boolean returned;
 
@@ -277,6 +287,15 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     private void settle(Settlement requested) {
+        boolean returns = requested.kind() == Settlement.Kind.NACK || requested.kind() == Settlement.Kind.RELEASE;
+        if (returns && !settled && transactions.deferReturn(() -> settleNow(requested))) {
+            settled = true; // the next delivery needs the progress, which waits for its commit
+        } else {
+            settleNow(requested);
+        }
+    }
+
+    private void settleNow(Settlement requested) {
         Settlement settlement = effective(requested);
         Calls.await(settleAsync(settlement));
         leases.logIfDeadLettered(this, settlement);
@@ -378,7 +397,30 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         if (last == null || !Arrays.equals(last.value().payload(), body.payload())) {
             progressChange = new ProgressChange(body, leases.clock().leaseNanoTime());
         }
-        progressWriter().report(body);
+        ProgressWriter writer = progressWriter();
+        if (transactions.deferProgress(() -> writer.report(body))) {
+            checkForCancellation();
+        } else {
+            writer.report(body);
+        }
+    }
+
+    /** The response to an extension reports a cancellation or a lost lease, and an extension never shortens the lease. */
+    private void checkForCancellation() {
+        long now = leases.clock().nanoTime();
+        if (now - cancellationCheckedAt >= CANCELLATION_CHECK_NANOS) {
+            cancellationCheckedAt = now;
+            var unused = settleAsync(Settlement.extend(Duration.ofMillis(1)));
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // NONE is a singleton
+    private synchronized JobTransactions followTransactions() {
+        if (transactions == JobTransactions.NONE) {
+            cancellationCheckedAt = leases.clock().nanoTime();
+            transactions = leases.node.jobTransactions.get();
+        }
+        return transactions;
     }
 
     @Override
@@ -409,6 +451,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     @Override
     public <R> @Nullable R checkpoint(PayloadCodec<R> codec) {
         var unused = fetched.readBody(); // throws if the progress may not have been read
+        followTransactions().onCheckpointRead();
         MessageBody stored = fetched.progress();
         return stored == null
                 ? null

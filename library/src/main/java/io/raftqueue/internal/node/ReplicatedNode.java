@@ -49,6 +49,7 @@ import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.JobReceipts;
+import io.raftqueue.internal.spi.JobTransactions;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Name;
@@ -103,6 +104,7 @@ public abstract class ReplicatedNode implements InternalNode {
     protected final MovedCounts movedCounts;
     final AckResults results = new AckResults(this);
     final ProgressWriters progressWriters = new ProgressWriters();
+    volatile Supplier<JobTransactions> jobTransactions = () -> JobTransactions.NONE;
     final OutcomeCalls outcomes = new OutcomeCalls(this);
     final EffectWarnings warnings = new EffectWarnings(this);
     final Traces traces;
@@ -191,6 +193,11 @@ public abstract class ReplicatedNode implements InternalNode {
     @Override
     public void defaultTracing(Tracing tracing) {
         traces.enableByDefault(tracing);
+    }
+
+    /** Makes the progress of deliveries follow the application's transactions. The factory is called once for a delivery. */
+    public void followTransactions(Supplier<JobTransactions> factory) {
+        jobTransactions = factory;
     }
 
     public Clock clock() {

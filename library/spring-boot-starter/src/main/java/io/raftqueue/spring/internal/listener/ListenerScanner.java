@@ -49,11 +49,15 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Validates the {@link QueueListener} and {@link QueueScheduled} methods, and binds each to its outermost proxy. */
 public final class ListenerScanner {
     private static final Logger LOG = Loggers.of(ListenerScanner.class);
+    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronization",
+            ListenerScanner.class.getClassLoader());
     private static final int DEFAULT_BATCH_SIZE = 100;
     private static final int MAX_BATCH_SIZE = 1_000;
 
@@ -81,6 +85,7 @@ public final class ListenerScanner {
         if (drain.isNegative()) {
             throw new SetupException("raftqueue.drain is negative.", "Set it to 0 or more.");
         }
+        followTransactions(provider);
         this.beans = beans;
         this.provider = provider;
         this.codecs = codecs;
@@ -88,6 +93,22 @@ public final class ListenerScanner {
         this.observations = observations;
         this.drain = drain;
         this.pipelinedByDefault = pipelinedByDefault;
+    }
+
+    /** Covers every delivery of the node or client, also those of workers that the application starts itself. */
+    private static void followTransactions(QueueProvider provider) {
+        if (HAS_TRANSACTIONS && InternalNode.behind(provider) instanceof ReplicatedNode node) {
+            node.followTransactions(SpringTransactions::new);
+        }
+    }
+
+    /** A wrapper may hide its node, but return the node's own handles. */
+    private static void followTransactions(RaftQueue<?> queue) {
+        try {
+            followTransactions(queue.node());
+        } catch (UnsupportedOperationException e) {
+            LOG.debug("queue {} is the application's own implementation", queue.name(), e);
+        }
     }
 
     List<ListenerMethod> scan() {
@@ -114,6 +135,7 @@ public final class ListenerScanner {
                         e);
             }
         }
+        listeners.forEach(listener -> followTransactions(listener.queue()));
         listeners.stream()
                 .collect(Collectors.groupingBy(listener -> listener.queue().name()))
                 .forEach(ListenerScanner::checkSharing);
