@@ -40,6 +40,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.GenericApplicationContext;
@@ -171,6 +176,49 @@ class DeploymentsTest {
         instances.removeLast().close();
 
         eventually(() -> assertApplied(NEW));
+    }
+
+    @Test
+    @Tag("slow")
+    void valuesGoBackOnlyWhenTheLastInstanceThatDeclaresThemStops() throws Exception {
+        startCluster("first");
+        start(OLD);
+        start(NEW);
+        ConfigurableApplicationContext first = instances.removeLast();
+        start(NEW);
+
+        underTraffic(List.of("paid", "shipped"), () -> {
+            first.close();
+            await().during(Duration.ofSeconds(25))
+                    .atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertApplied(NEW));
+        });
+
+        instances.removeLast().close();
+        eventually(() -> assertApplied(OLD));
+    }
+
+    /** Spring Boot publishes no {@code ApplicationFailedEvent} for a failure in these listeners. */
+    @ParameterizedTest
+    @ValueSource(classes = {ApplicationReadyEvent.class, AvailabilityChangeEvent.class})
+    @Tag("gate")
+    void aStartThatFailsInItsLastEventsRestoresTheSettings(Class<?> type) throws Exception {
+        embedded = true;
+        startCluster("first");
+        queue("billing").changeSettings(Map.of("lease", OLD.lease));
+        ApplicationListener<ApplicationEvent> warmUp = event -> {
+            if (type.isInstance(event)
+                    && !(event instanceof AvailabilityChangeEvent<?> change
+                            && change.getState() != ReadinessState.ACCEPTING_TRAFFIC)) {
+                assertThat(queue("billing").settings()).containsEntry("lease", NEW.lease);
+                new TakenPort().start();
+            }
+        };
+
+        assertThatThrownBy(() -> start(NEW, beans -> beans.addApplicationListener(warmUp)))
+                .hasStackTraceContaining("the start fails");
+
+        assertThat(queue("billing").settings()).containsEntry("lease", OLD.lease);
     }
 
     @Test

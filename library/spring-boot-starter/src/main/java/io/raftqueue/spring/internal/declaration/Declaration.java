@@ -1,5 +1,7 @@
 package io.raftqueue.spring.internal.declaration;
 
+import java.time.Duration;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +27,14 @@ interface Declaration {
      */
     boolean apply(Stage stage);
 
-    /** Whether this instance has replaced a value that another version of the application may want back. Does not block. */
-    boolean hasReplaced();
+    /** Returns this instance's part in the handover of each declared value. Does not block. */
+    Collection<DeclaredValue> values();
 
-    /** Leaves a {@linkplain HandoverNotes note} for each value that this instance has put in place of another, if the cluster still has it. */
-    void handOver();
+    /** Returns those of the {@link #values} that the cluster has. */
+    Collection<DeclaredValue> valuesInEffect();
 
-    /** Replaces the differing values for which a stopped instance has left a note, and returns whether there were any. */
-    boolean takeOver();
+    /** Replaces the differing values that stopped instances have released, and returns whether there were any. */
+    boolean takeOver(Duration claimTime);
 
     /** Describes how the cluster differs, or returns null if it does not. */
     @Nullable

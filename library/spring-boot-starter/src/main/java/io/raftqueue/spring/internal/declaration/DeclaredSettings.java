@@ -7,7 +7,11 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.spring.internal.support.Loggers;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -23,20 +27,23 @@ final class DeclaredSettings implements Declaration {
 
     private final QueueProvider provider;
     private final RaftQueue<?> queue;
-    private final HandoverNotes notes;
 
     /** The declared values by setting, in the form in which the cluster reports them. */
     private final Map<String, String> values = new TreeMap<>();
 
+    /** By setting. */
+    private final Map<String, DeclaredValue> handovers = new TreeMap<>();
+
+    /** The former values of the settings that this instance has replaced, by setting. */
     private final Map<String, String> replaced = new ConcurrentHashMap<>();
 
     /** @throws IllegalArgumentException if a name or a value is invalid */
-    DeclaredSettings(QueueProvider provider, String queue, Map<String, String> declared) {
+    DeclaredSettings(QueueProvider provider, String queue, Map<String, String> declared, HandoverNotes notes) {
         declared.forEach(
                 (name, value) -> values.put(name, QueueSetting.named(name).checked(value)));
         this.provider = provider;
         this.queue = provider.queue(queue, PayloadCodec.raw());
-        this.notes = new HandoverNotes(provider, queue);
+        values.forEach((name, value) -> handovers.put(name, new DeclaredValue(notes, name + "=", value)));
     }
 
     @Override
@@ -54,8 +61,10 @@ final class DeclaredSettings implements Declaration {
         boolean replaces = !before.isEmpty() && queue.node().queueStats(queue.name()) != null;
         if (replaces) {
             replaced.putAll(before); // first, because a change that times out may have been applied
-            before.forEach(this::takeNotes); // a note must not outlive its value
+            // A default counts as undeclared, or every queue's first property would create a queue for notes.
+            before.forEach((name, former) -> handover(name).beforeReplacing(former, !isDefault(name, former)));
         }
+        handoversExcept(before.keySet()).forEach(DeclaredValue::join);
         change(values);
         if (replaces) {
             LOG.atLevel(areDefaults(before) ? Level.INFO : Level.WARN)
@@ -65,51 +74,47 @@ final class DeclaredSettings implements Declaration {
     }
 
     private static boolean areDefaults(Map<String, String> settings) {
-        return settings.entrySet().stream()
-                .allMatch(
-                        each -> QueueSetting.named(each.getKey()).defaultText().equals(each.getValue()));
+        return settings.entrySet().stream().allMatch(each -> isDefault(each.getKey(), each.getValue()));
     }
 
-    /** A default counts as undeclared, or every queue's first property would create a queue for notes. */
-    @Override
-    public boolean hasReplaced() {
-        return !areDefaults(replaced);
+    private static boolean isDefault(String name, String value) {
+        return QueueSetting.named(name).defaultText().equals(value);
+    }
+
+    private DeclaredValue handover(String name) {
+        return Objects.requireNonNull(handovers.get(name));
+    }
+
+    private Collection<DeclaredValue> handoversExcept(Set<String> names) {
+        Map<String, DeclaredValue> others = new TreeMap<>(handovers);
+        others.keySet().removeAll(names);
+        return others.values();
     }
 
     @Override
-    public void handOver() {
-        declaredFor(stillReplaced()).forEach((name, value) -> notes.leave(note(name, value)));
+    public Collection<DeclaredValue> values() {
+        return handovers.values();
     }
 
     @Override
-    public boolean takeOver() {
+    public Collection<DeclaredValue> valuesInEffect() {
+        return handoversExcept(differing().keySet());
+    }
+
+    @Override
+    public boolean takeOver(Duration claimTime) {
         Map<String, String> abandoned = new TreeMap<>();
         differing().forEach((name, value) -> {
-            if (takeNotes(name, value)) {
+            if (handover(name).takeOver(value, claimTime)) {
                 abandoned.put(name, value);
             }
         });
         if (abandoned.isEmpty()) {
             return false;
         }
-        replaced.putAll(abandoned);
         change(declaredFor(abandoned));
         LOG.warn("{} replaces {} of a stopped instance with {}", this, abandoned, declaredFor(abandoned));
         return true;
-    }
-
-    private boolean takeNotes(String name, String value) {
-        boolean forAll = notes.take(note(name, value));
-        return notes.take(noteForSiblings(name, value)) || forAll;
-    }
-
-    private static String note(String name, String value) {
-        return name + "=" + value;
-    }
-
-    /** A restored value may be an operator's, so it is released only to the instances that declare the reverted one. */
-    private String noteForSiblings(String name, String restored) {
-        return note(name, restored) + " instead of " + values.get(name);
     }
 
     /** Returns the former values of the settings that this instance has replaced, and nobody has changed since. */
@@ -121,13 +126,27 @@ final class DeclaredSettings implements Declaration {
         return former;
     }
 
-    /** Restores the values that this instance has replaced, unless someone has changed them since. */
-    void revert() {
-        Map<String, String> restored = stillReplaced();
+    /** After a failed start, restores the replaced values that no sibling is known to declare. Returns whether others remain. */
+    boolean revertUnshared() {
+        Map<String, String> unshared = stillReplaced();
+        replaced.keySet().retainAll(unshared.keySet());
+        unshared.keySet().removeIf(name -> handover(name).announceReversal());
+        revert(unshared);
+        return !replaced.isEmpty();
+    }
+
+    /** Restores the remaining values, except those that a running sibling has claimed since {@link #revertUnshared}. */
+    void revertUnclaimed() {
+        replaced.keySet().removeIf(name -> handover(name).isKeptBySibling());
+        revert(stillReplaced());
+    }
+
+    private void revert(Map<String, String> restored) {
         if (!restored.isEmpty()) {
             change(restored);
+            replaced.keySet().removeAll(restored.keySet());
             LOG.warn("the application has failed to start, so queue {} has {} again", queue.name(), restored);
-            restored.forEach((name, value) -> notes.leave(noteForSiblings(name, value)));
+            restored.forEach((name, value) -> handover(name).onReverted(value));
         }
     }
 

@@ -9,6 +9,9 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.text.FilterText;
 import io.raftqueue.internal.text.HeaderFilter;
 import io.raftqueue.spring.internal.support.Loggers;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -21,13 +24,12 @@ final class DeclaredSubscription implements Declaration {
 
     private final RaftQueue<?> topic;
     private final ListenerSubscription declared;
-    private final HandoverNotes notes;
-    private volatile boolean replaced;
+    private final DeclaredValue handover;
 
-    DeclaredSubscription(QueueProvider provider, ListenerSubscription declared) {
+    DeclaredSubscription(QueueProvider provider, ListenerSubscription declared, HandoverNotes notes) {
         this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
         this.declared = declared;
-        this.notes = new HandoverNotes(provider, declared.subscription().queue());
+        this.handover = new DeclaredValue(notes, "topic=" + topic.name() + " ", text(declared.subscription()));
     }
 
     @Override
@@ -48,8 +50,9 @@ final class DeclaredSubscription implements Declaration {
         }
         Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
         if (before != null && !before.equals(next)) {
-            replaced = true;
-            notes.take(note(before)); // a note must not outlive its value
+            handover.beforeReplacing(text(before), true);
+        } else if (wanted.equals(before)) {
+            handover.join();
         }
         topic.addSubscription(next);
         if (before == null || before.equals(wanted)) {
@@ -71,27 +74,30 @@ final class DeclaredSubscription implements Declaration {
     }
 
     @Override
-    public boolean hasReplaced() {
-        return replaced;
+    public Collection<DeclaredValue> values() {
+        return List.of(handover);
     }
 
     @Override
-    public void handOver() {
-        if (declared.subscription().equals(current())) {
-            notes.leave(note(declared.subscription()));
-        }
+    public Collection<DeclaredValue> valuesInEffect() {
+        return declared.subscription().equals(current()) ? values() : List.of();
     }
 
     @Override
-    public boolean takeOver() {
+    public boolean takeOver(Duration claimTime) {
+        Subscription wanted = declared.subscription();
         Subscription actual = current();
-        return actual != null && notes.take(note(actual)) && apply(Stage.READY);
+        if (actual == null || actual.equals(wanted) || !handover.takeOver(text(actual), claimTime)) {
+            return false;
+        }
+        topic.addSubscription(wanted);
+        LOG.warn("{} replaces {} with {}", this, describe(actual), describe(wanted));
+        return true;
     }
 
     /** Instances of different releases compare this text. */
-    private String note(Subscription subscription) {
-        return "topic=" + topic.name() + " filter=" + subscription.filter() + " dropWhenFull="
-                + subscription.dropWhenFull();
+    private static String text(Subscription subscription) {
+        return "filter=" + subscription.filter() + " dropWhenFull=" + subscription.dropWhenFull();
     }
 
     /**

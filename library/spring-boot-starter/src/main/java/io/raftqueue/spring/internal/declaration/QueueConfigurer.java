@@ -13,6 +13,7 @@ import io.raftqueue.spring.internal.support.SetupException;
 import io.raftqueue.spring.internal.support.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,14 +24,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.boot.context.event.ApplicationFailedEvent;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.ApplicationEvent;
@@ -47,7 +49,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
  *
  * <p>Each {@link Declaration} is applied once to each cluster. A later difference is only reported, because it comes from an
  * operator or from another version of the application, and instances that insisted would overwrite each other. The
- * exception is a value whose instance has stopped: see {@link HandoverNotes}.
+ * exception is a value whose last instance has stopped: see {@link DeclaredValue}.
  */
 public final class QueueConfigurer
         implements InitializingBean, DisposableBean, ApplicationContextAware, ApplicationListener<ApplicationEvent> {
@@ -72,6 +74,7 @@ public final class QueueConfigurer
     private final List<Runnable> observers = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
 
+    private final AtomicBoolean mayBrowse = new AtomicBoolean(true);
     private volatile @Nullable ApplicationContext context;
     private volatile boolean ready;
 
@@ -158,7 +161,7 @@ public final class QueueConfigurer
         /** Logs each difference once. */
         void compare() {
             String found = declaration.difference();
-            if (found != null && ready && declaration.takeOver()) {
+            if (found != null && ready && declaration.takeOver(claimTime())) {
                 found = declaration.difference();
             }
             if (!isAnswered() || Objects.equals(found, difference)) { // the read may have found a new cluster
@@ -186,7 +189,8 @@ public final class QueueConfigurer
         this.clusterEpoch = InternalNode.behind(provider) instanceof ReplicatedNode node ? node::clusterEpoch : () -> 1;
         queues.forEach((name, values) -> {
             try {
-                var declared = new DeclaredSettings(provider, name, values);
+                var declared =
+                        new DeclaredSettings(provider, name, values, new HandoverNotes(provider, name, mayBrowse));
                 declaredSettings.add(declared);
                 settings.put(name, new Change(declared));
             } catch (IllegalArgumentException e) {
@@ -211,12 +215,15 @@ public final class QueueConfigurer
     public void onApplicationEvent(ApplicationEvent event) {
         if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
             started = true;
-        } else if (event instanceof ApplicationFailedEvent failed && failed.getApplicationContext() == context) {
-            started = false;
         }
     }
 
-    /** On an executor, the event of a failure could arrive after {@link #destroy}. */
+    /** Makes {@link #destroy} restore the settings that this instance has replaced. */
+    public void onStartFailed() {
+        started = false;
+    }
+
+    /** On an executor, the event could arrive after {@link #onStartFailed}. */
     @Override
     public boolean supportsAsyncExecution() {
         return false;
@@ -237,36 +244,74 @@ public final class QueueConfigurer
 
     @Override
     public void destroy() {
-        threads.forEach(Thread::interrupt);
-        if (started) {
-            if (allChanges().anyMatch(change -> change.declaration.hasReplaced())) {
-                Thread thread = DaemonThreads.create("raftqueue-handover", this::handOver);
-                thread.start();
-                Threads.finish(thread); // an unreachable cluster must not hold up the shutdown
-            }
-        } else {
+        stopComparing();
+        if (!started) {
             threads.forEach(Threads::finish); // a change in flight would overtake its reversal
-            try {
-                declaredSettings.forEach(DeclaredSettings::revert);
-            } catch (RaftQueueException e) {
-                LOG.warn(
-                        "the application has failed to start, and its raftqueue.queues settings stay: {}",
-                        e.getMessage());
-            }
+            revertSettings();
+        }
+        // A start that fails early leaves a widened filter, and returns only the notes that it has claimed.
+        Predicate<DeclaredValue> released = started || ready ? DeclaredValue::isContested : DeclaredValue::hasClaimed;
+        if (allChanges().flatMap(change -> change.declaration.values().stream()).anyMatch(released)) {
+            Thread thread = DaemonThreads.create("raftqueue-handover", () -> handOver(released));
+            thread.start();
+            Threads.finish(thread); // an unreachable cluster must not hold up the shutdown
         }
     }
 
-    private void handOver() {
+    void stopComparing() {
+        threads.forEach(Thread::interrupt);
+    }
+
+    private void revertSettings() {
+        try {
+            List<DeclaredSettings> shared = new ArrayList<>(declaredSettings);
+            shared.removeIf(settings -> !settings.revertUnshared());
+            if (!shared.isEmpty()) {
+                LOG.warn(
+                        "the application has failed to start, and waits {} s for another instance to claim {}",
+                        claimTime().toSeconds(),
+                        shared);
+                awaitClaims();
+                shared.forEach(DeclaredSettings::revertUnclaimed);
+            }
+        } catch (RaftQueueException e) {
+            LOG.warn("the application has failed to start, and its raftqueue.queues settings stay: {}", e.getMessage());
+        }
+    }
+
+    private void awaitClaims() {
+        try {
+            TimeUnit.NANOSECONDS.sleep(claimTime().toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void handOver(Predicate<DeclaredValue> released) {
         threads.forEach(Threads::finish);
+        Duration claimTime = claimTime();
         try {
             allChanges()
                     .map(change -> change.declaration)
-                    .filter(Declaration::hasReplaced)
-                    .forEach(Declaration::handOver);
+                    .filter(declaration -> declaration.values().stream().anyMatch(released))
+                    .flatMap(declaration -> declaration.valuesInEffect().stream())
+                    .filter(released)
+                    .forEach(value -> value.handOver(claimTime));
         } catch (RuntimeException e) {
             LOG.warn(
                     "the filters and settings of this instance stay until another instance starts: {}", e.getMessage());
         }
+    }
+
+    private static Duration comparisonInterval(int declarations) {
+        return Collections.max(List.of(COMPARISON_INTERVAL, INTERVAL_PER_DECLARATION.multipliedBy(declarations)));
+    }
+
+    /** Returns how long siblings have to claim a value. They compare as often as this instance, and may miss two comparisons. */
+    private Duration claimTime() {
+        int subscribed = subscriptions.values().stream().mapToInt(List::size).sum();
+        Duration interval = comparisonInterval(Math.max(settings.size(), subscribed));
+        return Collections.min(List.of(interval.multipliedBy(3), HandoverNotes.MAX_CLAIM_TIME));
     }
 
     private Stream<Change> allChanges() {
@@ -291,7 +336,10 @@ public final class QueueConfigurer
     public void subscribe(List<ListenerSubscription> wanted, Duration timeout) {
         List<Change> changes = new ArrayList<>();
         for (ListenerSubscription each : wanted) {
-            var declared = new DeclaredSubscription(provider, each);
+            var declared = new DeclaredSubscription(
+                    provider,
+                    each,
+                    new HandoverNotes(provider, each.subscription().queue(), mayBrowse));
             var change = new Change(declared, each.topic(), each.subscription().queue());
             changes.add(change);
             subscriptions
@@ -401,7 +449,7 @@ public final class QueueConfigurer
 
     private void maintain(List<Change> changes, CountDownLatch attempted) {
         boolean warned = false;
-        long interval = Math.max(COMPARISON_INTERVAL.toNanos(), INTERVAL_PER_DECLARATION.toNanos() * changes.size());
+        long interval = comparisonInterval(changes.size()).toNanos();
         long comparedAt = System.nanoTime();
         try {
             while (true) {
@@ -423,11 +471,17 @@ public final class QueueConfigurer
         }
     }
 
+    /** Makes the periodic comparison now, for tests. */
+    void compare() {
+        compare(allChanges().toList());
+    }
+
     /** Compares the applied declarations with the cluster. These reads also make an idle client notice a new cluster. */
-    private static void compare(List<Change> changes) {
+    private void compare(List<Change> changes) {
         try {
             for (Change change : changes) {
                 if (!change.isOutstanding() && !change.partial) {
+                    change.declaration.values().forEach(value -> value.claim(ready));
                     change.compare();
                 }
             }
