@@ -120,13 +120,13 @@ class NamesTest {
             packages.addAll(Page.code(row.get(0)));
         }
         List<String> actual = new ArrayList<>();
-        for (String module : List.of("library", "server-launcher")) {
+        for (String module : List.of("library", "library/spring-boot-starter", "server-launcher")) {
             Path root = Page.ROOT.resolve(module).resolve("src/main/java");
             try (Stream<Path> files = Files.walk(root)) {
                 files.filter(file -> file.endsWith("package-info.java"))
                         .map(file -> root.relativize(file.getParent()).toString())
                         .map(folder -> folder.replaceAll("[/\\\\]", "."))
-                        .map(name -> name.replaceFirst("^io\\.raftqueue\\.(?=internal|server)", ""))
+                        .map(name -> name.replaceFirst("^io\\.raftqueue\\.(?=internal|server|spring)", ""))
                         .forEach(actual::add);
             }
         }
