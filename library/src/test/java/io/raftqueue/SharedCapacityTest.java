@@ -85,6 +85,11 @@ class SharedCapacityTest {
             assertThat((String) attribute("type=Node", "Alerts"))
                     .startsWith("Too many long polls: queue jobs has 856. In all, 857 of at most 1,000");
             assertThat(attribute("type=Node", "HttpConnections")).isEqualTo(857L);
+
+            load.report(this, new ConnectionUsage(1_900, 2_000, 857, 1_750, 0, 8_570, 10_000, Map.of("jobs", 857)));
+
+            assertThat((String) attribute("type=Node", "Alerts"))
+                    .startsWith("2 alerts: waits (jobs), connections. Too many long polls");
         }
     }
 

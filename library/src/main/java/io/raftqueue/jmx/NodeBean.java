@@ -7,6 +7,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.text.ByteText;
+import io.raftqueue.internal.text.Shortage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -129,9 +130,17 @@ record NodeBean(InternalNode node) implements NodeMXBean {
 
     @Override
     public String getAlerts() {
-        return node.load().shortages().stream()
-                .map(shortage -> shortage.description() + ".")
-                .collect(Collectors.joining(" "));
+        List<Shortage> shortages = node.load().shortages();
+        String details =
+                shortages.stream().map(shortage -> shortage.description() + ".").collect(Collectors.joining(" "));
+        if (shortages.size() < 2) {
+            return details;
+        }
+        // JConsole cuts the text at the width of its cell, so all alerts are named first.
+        return shortages.stream()
+                        .map(Shortage::label)
+                        .collect(Collectors.joining(", ", shortages.size() + " alerts: ", ". "))
+                + details;
     }
 
     @Override

@@ -158,7 +158,8 @@ class WebUiTest {
     void overviewShowsMembersAndQueues() {
         Map<String, Integer> backlog = Map.of("emails", 1_240, "invoices", 37, "thumbnails", 310);
         backlog.forEach((name, size) -> queue(name).sendAll(Collections.nCopies(size, "message")));
-        Page page = chromium.open(url, 1100, ColorScheme.LIGHT);
+        // Only the leader knows the lag of every member.
+        Page page = chromium.open("http://" + NODES.get(0).status().leaderHttpAddress() + "/", 1100, ColorScheme.LIGHT);
         page.setViewportSize(1100, 650);
         try (Worker emails =
                         queue("emails").subscribe(1, delivery -> queue("emails").send(delivery.payload()));
@@ -729,6 +730,8 @@ class WebUiTest {
         link(page, "Leased 2").click();
         Locator progress = page.locator("summary .progress");
         assertThat(progress).hasText(new String[] {"250 of 1,000", "<b>sorting</b>"});
+        orders.progress(Map.of("done", 0.37, "total", 1));
+        assertThat(progress.first()).hasText("0.37 of 1");
         orders.progress(Map.of("done", 600, "total", 1_000));
         assertThat(progress.locator("progress")).hasJSProperty("position", 0.6);
 
@@ -737,6 +740,7 @@ class WebUiTest {
         orders.progress(Map.of("done", 700, "total", 1_000));
         assertThat(page.locator(".detail")).containsText("\"done\":700");
         button(page, "Cancel job…").click();
+        assertThat(button(page, "Keep job")).isFocused();
         button(page, "Cancel job").click();
         assertThat(page.locator("#toast")).containsText("stays leased until its handler stops");
         orders.release();

@@ -22,6 +22,8 @@ import java.util.List;
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
+    static final String TIMESTAMP = "yyyy-MM-dd'T'HH:mm:ss.SSSXXX";
+
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         String configurationFile = System.getProperty("logback.configurationFile");
@@ -42,15 +44,13 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         root.addAppender(console(context, ConsoleTarget.SystemOut, "%msg%n", new BelowWarning()));
         var warnings = new ThresholdFilter();
         warnings.setLevel(Level.WARN.toString());
-        root.addAppender(
-                console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %level %msg%n", warnings));
+        root.addAppender(console(context, ConsoleTarget.SystemErr, "%d{" + TIMESTAMP + "} %level %msg%n", warnings));
         var infoFilter = new ThresholdFilter();
         infoFilter.setLevel(Level.INFO.toString());
         var audit = context.getLogger("io.raftqueue.audit");
         audit.setLevel(Level.INFO);
         audit.setAdditive(false);
-        audit.addAppender(
-                console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} AUDIT %msg%n", infoFilter));
+        audit.addAppender(console(context, ConsoleTarget.SystemErr, "%d{" + TIMESTAMP + "} AUDIT %msg%n", infoFilter));
         if (configurationFile != null) {
             context.getLogger(LogSetup.class)
                     .warn("-Dlogback.configurationFile={} does not exist and is ignored", configurationFile);

@@ -6,7 +6,11 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -28,6 +32,8 @@ final class RoleLogger implements NodeListener {
 
     private static final long LEADERLESS_MILLIS = 5_000;
 
+    private static final DateTimeFormatter TIMESTAMP = DateTimeFormatter.ofPattern(LogSetup.TIMESTAMP, Locale.ROOT);
+
     private final RaftNode node;
     private final ScheduledExecutorService scheduler;
     private final BooleanSupplier joining;
@@ -43,6 +49,9 @@ final class RoleLogger implements NodeListener {
 
     @GuardedBy("this")
     private String lastLine = "";
+
+    @GuardedBy("this")
+    private @Nullable String lastLeader;
 
     /**
      * @param joining whether this node is currently joining, in which case an old removal is no reason to stop it
@@ -99,6 +108,7 @@ final class RoleLogger implements NodeListener {
                 leaderless.cancel(false);
                 leaderless = null;
             }
+            logLeaderChange(status);
             if (!line.equals(lastLine)) {
                 lastLine = line;
                 LOG.info(line);
@@ -106,6 +116,21 @@ final class RoleLogger implements NodeListener {
         } else if (status.clusterId() != null && leaderless == null) {
             leaderless = schedule(this::warnIfLeaderless, LEADERLESS_MILLIS);
         }
+    }
+
+    /** Scripts match the lines about roles from their first character, so the time of a failover has a line of its own. */
+    @GuardedBy("this")
+    private void logLeaderChange(NodeStatus status) {
+        String leader = status.leaderId();
+        if (leader != null && lastLeader != null && !leader.equals(lastLeader)) {
+            LOG.info(
+                    "{} the leader changed from {} to {} in term {}",
+                    TIMESTAMP.format(OffsetDateTime.now(ZoneId.systemDefault())),
+                    lastLeader,
+                    leader,
+                    status.term());
+        }
+        lastLeader = leader;
     }
 
     private synchronized void warnIfLeaderless() {

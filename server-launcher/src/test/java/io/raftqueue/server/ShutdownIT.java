@@ -41,6 +41,9 @@ class ShutdownIT {
         assertThat(status).isEqualTo(201);
         assertThat(cluster.node(leader).warnings()).isEmpty();
         assertThat(cluster.drain(follower)).containsExactly("before", "after");
+        cluster.node(follower)
+                .awaitLine("\\d{4}-\\d\\d-\\d\\dT\\S+ the leader changed from node0" + (leader + 1)
+                        + " to node0\\d in term \\d+");
     }
 
     @Test

@@ -16,6 +16,11 @@ public record Shortage(String kind, boolean refusing, String description, String
 
     private static final double WARNING_SHARE = 0.8;
 
+    /** Returns the limit and its largest user in a few words, such as {@code heap (orders)}. */
+    public String label() {
+        return kind.replace("-short", "") + (queues.isEmpty() ? "" : " (" + queues.get(0) + ")");
+    }
+
     /** Whether so much of a limit is used that operators should know. The alert rules have the same threshold. */
     public static boolean isNear(long used, long limit) {
         return used > 0 && used >= WARNING_SHARE * limit;

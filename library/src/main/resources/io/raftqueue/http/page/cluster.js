@@ -110,7 +110,7 @@ function updateMember(row, member, overview, admin) {
   if (!leaderPage) {
     setText(lag, behind == null || member.role === 'Leader' ? '–' : count(behind));
   } else if (lag.firstElementChild?.getAttribute('href') !== leaderPage) {
-    lag.replaceChildren(h('a', {href: leaderPage, title: `Only the leader, ${leader.id}, knows this lag`}, 'leader'));
+    lag.replaceChildren(h('a', {href: leaderPage, title: `Only the leader, ${leader.id}, knows this lag`}, 'see leader'));
   }
   setText(contact, member.self ? '–' : member.lastContact ? `${duration(parseMillis(member.lastContact))} ago` : 'never');
   const free = overview.figures.disk_free_bytes;

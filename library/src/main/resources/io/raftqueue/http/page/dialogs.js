@@ -20,7 +20,7 @@ warnings.addEventListener('warning', ({detail}) => {
 });
 
 /** Opens a modal form. `onSubmit` runs when it is submitted; if that fails, the dialog stays open and shows the error. */
-export function dialog({title, content = [], action, danger, onSubmit}) {
+export function dialog({title, content = [], action, dismiss = 'Cancel', danger, onSubmit}) {
   const errorText = h('p', {class: 'error-text', role: 'alert'});
   const button = h('button', {type: 'submit', class: danger ? 'danger' : 'primary'}, action);
   const box = h('dialog', {'aria-labelledby': 'dialog-title', onclose: () => box.remove()},
@@ -42,7 +42,7 @@ export function dialog({title, content = [], action, danger, onSubmit}) {
     ...content,
     errorText,
     h('div', {class: 'buttons'},
-      h('button', {type: 'button', autofocus: danger, onclick: () => box.close()}, 'Cancel'),
+      h('button', {type: 'button', autofocus: danger, onclick: () => box.close()}, dismiss),
       button)));
   document.body.append(box);
   box.showModal();

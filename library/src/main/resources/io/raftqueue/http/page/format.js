@@ -5,6 +5,11 @@ const precise = new Intl.NumberFormat('en-US', {maximumSignificantDigits: 2});
 
 export const count = number => integer.format(number);
 
+const twoDecimals = new Intl.NumberFormat('en-US', {maximumFractionDigits: 2});
+
+/** 1,000 and 0.37. */
+export const decimal = number => twoDecimals.format(number);
+
 /** 1 message, 2 messages. */
 export const pluralize = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 

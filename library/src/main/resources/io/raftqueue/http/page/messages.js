@@ -217,6 +217,7 @@ export function messageList(queue, roles, onChange, {holder = null, selectable =
       title: `Cancel message ${message.id} of ${queue}?`,
       content: [h('p', {}, 'It is never delivered again. A running handler is told with its next progress report or lease extension, and may still finish.')],
       action: 'Cancel job',
+      dismiss: 'Keep job',
       danger: true,
       onSubmit: async () => {
         const {result} = JSON.parse(await request('POST', `${queuePath(queue)}/messages/${message.id}/cancel`));

@@ -1,7 +1,7 @@
 // The progress of a job, in the row of its message.
 
 import {h} from './dom.js';
-import {count} from './format.js';
+import {decimal} from './format.js';
 import {messages} from './json.js';
 import {queuePath, request} from './server.js';
 
@@ -18,7 +18,7 @@ function render(job) {
   if (!Number.isFinite(done) || !Number.isFinite(total) || total <= 0) {
     return h('span', {}, progressText(job));
   }
-  return h('span', {}, h('progress', {value: done, max: total, 'aria-label': `Progress of message ${job.id}`}), ` ${count(done)} of ${count(total)}`);
+  return h('span', {}, h('progress', {value: done, max: total, 'aria-label': `Progress of message ${job.id}`}), ` ${decimal(done)} of ${decimal(total)}`);
 }
 
 function isOnScreen(element) {
