@@ -458,6 +458,7 @@ class CapacityScenariosTest {
         single.advance(610);
 
         assertThat(heap.shortage()).isNull();
+        assertThat(heap.used()).isLessThan(heap.limit() / 2);
     }
 
     /** The plain sends of a member are limited by the smallest heap, so its own large heap must not delay its snapshots. */

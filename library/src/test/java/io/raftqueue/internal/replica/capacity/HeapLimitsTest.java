@@ -60,6 +60,23 @@ class HeapLimitsTest extends SmallHeapFixture {
         assertThat(usedAtBoundary(send)).isEqualTo(300_000 + 3 * (heldBy("q") / 256) - needed / 8);
     }
 
+    @Test
+    void aTenantThatItsRequestWouldMakeLargeHasNoOverdraft() {
+        apply(sendAs("large", 9_000));
+        Command send = sendAs("new", (int) heldBy("q") / 4 / 48 + 1);
+        long needed = Growth.of(send, state::stats).bytes();
+
+        assertThat(usedAtBoundary(send)).isEqualTo(300_000 - needed / 8);
+    }
+
+    @Test
+    void aShareEndsBeforeWhatIsPromisedToAnIdleQueue() {
+        apply(delayed("medium", 2_000));
+        apply(new Command.Configure("idle", 0, 0));
+
+        assertThat(usedAtBoundary(delayed("medium", 1))).isEqualTo(endOfShare("medium", 32) - 2_500);
+    }
+
     @ParameterizedTest
     @CsvSource({"600000, 1, 195", "600000, 3, 65", "600000, 200, 1", "8000000, 1, 1000"})
     void inAFullHeapEachQueueLeasesItsPartOfTheReserve(long heap, int queues, int leases) {
