@@ -18,6 +18,7 @@
     <!-- Compiled against the oldest supported version. An application's own Spring Boot overrides these versions. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
+    <spring.version>6.2.19</spring.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
     <logback.version>1.5.34</logback.version>
     <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
@@ -236,6 +237,49 @@
             </exclusion>
           </exclusions>
         </dependency>
+        <!-- The manual's recipe for JMS: Spring's listeners, Amazon's JMS library, and its SDK with the lightest HTTP client. -->
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-jms</artifactId>
+          <version>${spring.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.amazonaws</groupId>
+          <artifactId>amazon-sqs-java-messaging-lib</artifactId>
+          <version>2.1.4</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>sqs</artifactId>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache5-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>netty-nio-client</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>url-connection-client</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>com.h2database</groupId>
           <artifactId>h2</artifactId>
@@ -279,6 +323,7 @@
       <id>boot4</id>
       <properties>
         <spring-boot.version>${spring-boot4.version}</spring-boot.version>
+        <spring.version>7.1.0</spring.version>
         <hibernate.version>7.4.15.Final</hibernate.version>
         <logback.version>1.6.6</logback.version>
         <mariadb.version>3.5.11</mariadb.version>
@@ -290,6 +335,12 @@
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-micrometer-tracing-brave</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-jms</artifactId>
           <version>${spring-boot.version}</version>
           <scope>test</scope>
         </dependency>

@@ -1,5 +1,10 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.pages.Page;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.io.IOException;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,6 +54,19 @@ class ManualExamplesTest {
         String server = "http://" + application.getBean(HttpAdapter.class).address();
         assertThat(get(server + "/page")).contains("<html");
         assertThat(get(server + "/queues/mails/messages")).contains("hello");
+    }
+
+    /** Returns the lines of the page's {@code properties} block that contains this text. */
+    static List<String> properties(String page, String text) throws IOException {
+        Path file = Path.of(page);
+        return new Page(file, Files.readAllLines(file))
+                .blocks("properties").stream()
+                        .map(Page.Block::text)
+                        .filter(block -> block.contains(text))
+                        .findFirst()
+                        .orElseThrow()
+                        .lines()
+                        .toList();
     }
 
     private static String get(String url) throws Exception {

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import java.io.IOException;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -155,22 +156,27 @@ class ModesTest {
         assertThat(second.getBean(Greetings.class).received.take()).isEqualTo("kept");
     }
 
+    /** Adds the first lines of the manual's example, whose certificates are in the test's directory. */
+    private String[] withBundleOfTheManual(int lines, String... properties) throws IOException {
+        Stream<String> bundle = ManualExamplesTest.properties("../docs/spring-boot.md", "ssl-bundle").stream()
+                .limit(lines)
+                .map(line -> line.replace("file:certs", "file:" + directory));
+        return Stream.concat(bundle, Stream.of(properties)).toArray(String[]::new);
+    }
+
     @Test
     @Tag("gate")
     void aMemberUsesItsSslBundleAndIsReadyWithItsCluster() throws Exception {
         String members = "node01=localhost:%d,node02=localhost:%d".formatted(FreePorts.one(), FreePorts.one());
         var authority = new TestAuthority("shop");
-        Path own = authority.member("node01").writeTo(directory.resolve("node01.pem"));
-        String bundle = "spring.ssl.bundle.pem.queue.";
+        authority.member("node01").writeTo(directory.resolve("node01.pem"));
+        TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         var application = applications.start(
                 Greetings.class,
+                withBundleOfTheManual(4,
                 "raftqueue.id=node01",
                 "raftqueue.members=" + members,
-                "raftqueue.directory=" + directory.resolve("node01"),
-                "raftqueue.ssl-bundle=queue",
-                bundle + "keystore.certificate=file:" + own,
-                bundle + "keystore.private-key=file:" + own,
-                bundle + "truststore.certificate=file:" + own);
+                "raftqueue.directory=" + directory.resolve("node01")));
         await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
         assertThat(health(application).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
 
@@ -262,7 +268,9 @@ class ModesTest {
         String token = "rq_" + "a".repeat(43);
         String hash = HexFormat.of()
                 .formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
-        Path pem = new TestAuthority("shop").issue("localhost").writeTo(directory.resolve("server.pem"));
+        var authority = new TestAuthority("shop");
+        Path pem = authority.issue("localhost").writeTo(directory.resolve("server.pem"));
+        TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         int port = FreePorts.one();
         applications.closeLater(HttpAdapter.builder(applications.closeLater(RaftNode.temporary()))
                 .address("localhost:" + port)
@@ -271,11 +279,9 @@ class ModesTest {
                 .start());
         var application = applications.start(
                 Greetings.class,
-                "raftqueue.servers=https://localhost:" + port,
+withBundleOfTheManual(2, "raftqueue.servers=https://localhost:" + port,
                 "raftqueue.token=" + token,
-                "raftqueue.ssl-bundle=queue",
-                "spring.ssl.bundle.pem.queue.truststore.certificate=file:" + pem,
-                "raftqueue.queues.greetings.lease=5m");
+                "raftqueue.queues.greetings.lease=5m"));
         assertRoundTrip(application);
         await().untilAsserted(() -> assertThat(health(application).details()).containsKey("refusedSettings"));
         assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
