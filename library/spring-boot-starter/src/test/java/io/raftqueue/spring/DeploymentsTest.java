@@ -166,7 +166,7 @@ class DeploymentsTest {
 
     /** The same happens when a canary is withdrawn: no instance of the remaining version starts afterwards. */
     @Test
-    @Tag("gate")
+    @Tag("slow")
     void anOldInstanceThatRestartsDecidesOnlyUntilItStops() throws Exception {
         startCluster("first");
         start(NEW);

@@ -38,7 +38,9 @@ class JmsRecipeTest {
     static class Jms {
         @Bean
         ConnectionFactory jms(
-                @Value("${queue.url}") URI url, @Value("${queue.key}") String key, @Value("${queue.secret}") String secret) {
+                @Value("${queue.url}") URI url,
+                @Value("${queue.key}") String key,
+                @Value("${queue.secret}") String secret) {
             SqsClient sqs = SqsClient.builder()
                     .endpointOverride(url)
                     .region(Region.US_EAST_1)
@@ -67,10 +69,13 @@ class JmsRecipeTest {
         node.queue("mails", PayloadCodec.string()).configure(unchanged -> unchanged);
         HttpAdapter http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
         applications.closeLater(http);
-        List<String> properties = new ArrayList<>(ManualExamplesTest.properties("../../server-launcher/docs/sqs.md", "spring.jms."));
+        List<String> properties =
+                new ArrayList<>(ManualExamplesTest.properties("../../server-launcher/docs/sqs.md", "spring.jms."));
         properties.replaceAll(line -> line.replace("localhost:3000", String.valueOf(http.address())));
         var application = applications.start(
-                List.of(Jms.class, Mails.class, Applications.Everything.class), beans -> {}, properties.toArray(String[]::new));
+                List.of(Jms.class, Mails.class, Applications.Everything.class),
+                beans -> {},
+                properties.toArray(String[]::new));
         applications.closeLater(http); // first, which ends the listener's long poll
 
         List<String> mails = IntStream.range(0, 10).mapToObj(n -> "mail " + n).toList();
@@ -79,7 +84,10 @@ class JmsRecipeTest {
         Mails listener = application.getBean(Mails.class);
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> listener.failed.size() == 5
-                        && node.queueStats("mails").depth() + node.queueStats("mails").leased() + node.queueStats("mails").delayed() == 0);
+                        && node.queueStats("mails").depth()
+                                        + node.queueStats("mails").leased()
+                                        + node.queueStats("mails").delayed()
+                                == 0);
         await().untilAsserted(() -> assertThat(listener.sent).containsExactlyInAnyOrderElementsOf(mails));
     }
 }

@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import java.io.IOException;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,6 +24,7 @@ import io.raftqueue.simulation.SampleSettings;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -173,10 +173,11 @@ class ModesTest {
         TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         var application = applications.start(
                 Greetings.class,
-                withBundleOfTheManual(4,
-                "raftqueue.id=node01",
-                "raftqueue.members=" + members,
-                "raftqueue.directory=" + directory.resolve("node01")));
+                withBundleOfTheManual(
+                        4,
+                        "raftqueue.id=node01",
+                        "raftqueue.members=" + members,
+                        "raftqueue.directory=" + directory.resolve("node01")));
         await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
         assertThat(health(application).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
 
@@ -279,9 +280,11 @@ class ModesTest {
                 .start());
         var application = applications.start(
                 Greetings.class,
-withBundleOfTheManual(2, "raftqueue.servers=https://localhost:" + port,
-                "raftqueue.token=" + token,
-                "raftqueue.queues.greetings.lease=5m"));
+                withBundleOfTheManual(
+                        2,
+                        "raftqueue.servers=https://localhost:" + port,
+                        "raftqueue.token=" + token,
+                        "raftqueue.queues.greetings.lease=5m"));
         assertRoundTrip(application);
         await().untilAsserted(() -> assertThat(health(application).details()).containsKey("refusedSettings"));
         assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
