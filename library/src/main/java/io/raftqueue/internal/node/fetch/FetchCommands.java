@@ -68,11 +68,6 @@ final class FetchCommands {
         return client.isDistant() ? MAX_WAITING_FETCHES : 1;
     }
 
-    /** Whether one fetch that waits can get all the messages of the queue. */
-    static boolean fitsWaitingFetch(@Nullable ReplicatedQueueStats stats, int wanted) {
-        return stats != null && stats.depth() < Math.min(wanted, MAX_MESSAGES) && stats.bytes() < MAX_WAITING_BYTES;
-    }
-
     /** Whether a command would lose options only because this client has yet to learn the format level. */
     boolean lacksFormatLevel() {
         ClientBackend client = consumers.client;

@@ -89,10 +89,6 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean retired;
 
-    /** Whether the last fetch waited at a server, and got messages. */
-    @GuardedBy("this")
-    private boolean keepsUp;
-
     /** Whether the last fetch that returned messages had a large one. */
     @GuardedBy("this")
     private boolean fetchedLarge;
@@ -246,11 +242,6 @@ final class WaitingCallers {
             long available = FetchMode.ready(mode, stats);
             long availableBytes = stats == null ? 0 : stats.bytes();
             if (mode.isPipelined() && available > 0) {
-                if (keepsUp
-                        && inTransit.returning() == 0
-                        && FetchCommands.fitsWaitingFetch(stats, waitQueue.firstUncovered.max)) {
-                    proposeWaiting(outside); // an ordinary fetch would wait for the response to the acks before it
-                }
                 // Each caller needs a fetch of its own, and one available message can start a whole run.
                 while (waitQueue.firstUncovered != null && available > fetches.callers - fetches.waiting && !noMemory) {
                     propose(available, availableBytes, outside);
@@ -476,7 +467,6 @@ final class WaitingCallers {
         }
         if (fetch.inFlight) {
             fetch.arrived = messages;
-            keepsUp = fetch.waits && !messages.isEmpty();
             serve(outside);
         } else {
             inTransit.putBack(messages, outside); // no caller needs them any more
