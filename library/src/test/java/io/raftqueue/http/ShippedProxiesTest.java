@@ -5,20 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
-import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
-import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -33,8 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs the server's proxy configurations with the real programs. Only addresses, paths and the user differ. */
 @Tag("slow")
 class ShippedProxiesTest {
-    private static final String NGINX = "nginx.conf";
-    private static final String HAPROXY = "haproxy.cfg";
+    private static final String NGINX = ShippedProxy.NGINX;
+    private static final String HAPROXY = ShippedProxy.HAPROXY;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** {@code -Dproxy.waitSeconds=70} outlasts the default timeouts of both programs. */
@@ -56,31 +53,16 @@ class ShippedProxiesTest {
         ReverseProxy.requireInstalled();
     }
 
-    private static String shipped(String file) throws IOException {
-        return Files.readString(Path.of("../server-launcher/dist", file));
-    }
-
     private void start(String file) throws IOException {
-        Https.AUTHORITY.issue("localhost").writeTo(directory.resolve("queue.pem"));
-        Files.writeString(directory.resolve("raftqueue-ca.pem"), TestAuthority.pem(Https.AUTHORITY.certificate));
-        int port = FreePorts.one();
-        String configuration = shipped(file)
-                .replaceAll("/etc/(nginx|haproxy)", Matcher.quoteReplacement(directory.toString()))
-                .replaceAll("(?m)^ +(user|group) haproxy$", "")
-                .replace("log /dev/log", "log stderr")
-                .replaceAll(" :?443 ", " 127.0.0.1:" + port + " ");
         for (int i = 1; i <= 3; i++) {
-            String host = "queue" + i + ".internal";
-            Path pem = Https.AUTHORITY.issue(host, "queue.internal").writeTo(directory.resolve(host));
-            String local = "127.0.0.1:" + FreePorts.one();
-            servers.add(
-                    HttpAdapter.builder(node).address(local).tls(Tls.pem(pem)).start());
-            configuration = configuration.replace(host + ":3000", local);
+            servers.add(ShippedProxy.serve(node, i, directory));
         }
-        proxy = file.equals(NGINX)
-                ? ReverseProxy.nginx(port, configuration)
-                : ReverseProxy.haproxy(port, configuration);
-        address = Https.register("127.0.0.1:" + port);
+        proxy = ShippedProxy.start(
+                file,
+                UnaryOperator.identity(),
+                servers.stream().map(HttpAdapter::address).toList(),
+                directory);
+        address = Https.register(proxy.address().substring("http://".length()));
     }
 
     @AfterEach
@@ -122,7 +104,7 @@ class ShippedProxiesTest {
     @ValueSource(strings = {NGINX, HAPROXY})
     void longPollIsNotCutShort(String file) throws IOException {
         Matcher minutes = Pattern.compile("(?m)^ +(?:proxy_read_timeout|timeout server) (\\d+)m")
-                .matcher(shipped(file));
+                .matcher(ShippedProxy.configuration(file));
         assertThat(minutes.find()).isTrue();
         assertThat(Duration.ofMinutes(Long.parseLong(minutes.group(1))))
                 .isGreaterThan(TimeLimits.MAX_WAIT.plusMinutes(1));
