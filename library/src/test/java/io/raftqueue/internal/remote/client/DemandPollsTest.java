@@ -164,6 +164,19 @@ class DemandPollsTest extends ScriptedClientFixture {
         assertThat(leased.get()).isEqualTo(NOTHING);
     }
 
+    /** A copy of the poll may have leased on the table's node, which only a poll with the same number can find out. */
+    @Test
+    void pollThatMissedItsTableIsRepeatedUnderItsNumber() throws Exception {
+        awaitLease();
+        first.next(AwaitDemand.class)
+                .report(new DemandReport(5, 1, State.UNATTENDED, List.of(), List.of(), Map.of()), List.of());
+        var missed = first.next(AwaitDemand.class);
+
+        missed.report(DemandReport.MISDIRECTED, List.of());
+
+        assertThat(first.next(AwaitDemand.class).request.poll()).isEqualTo(missed.request.poll());
+    }
+
     @Test
     void demandsFollowTheOtherRequestsToTheirServerWithoutARevocation() throws Exception {
         var leased = awaitLease();

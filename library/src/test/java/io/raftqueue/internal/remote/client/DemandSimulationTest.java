@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoreProgress;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.Demand;
+import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.client.DemandSimulation.Client;
 import io.raftqueue.internal.remote.client.DemandSimulation.Fault;
 import io.raftqueue.internal.remote.client.DemandSimulation.Handled;
@@ -18,6 +23,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -264,6 +270,35 @@ class DemandSimulationTest {
         world.run(25_000);
 
         assertThat(queues).allMatch(queue -> world.log.queueStats(queue).depth() == 0 && waiting(queue) > 0);
+    }
+
+    /** The first copy of the poll leases from two queues, and the second from one. */
+    @Test
+    void repeatedPollFailsIfItsFirstCopyHasLeasedMore() {
+        start(1, 2, 2).close();
+        world.run(100);
+        world.send(List.of("q0", "q0", "q1"), 100);
+        world.run(100);
+
+        assertThat(poll(0, queues).demands().leased()).hasSize(2);
+        assertThat(poll(1, List.of("q0")).failures().get(0).kind()).isEqualTo(ClientFailure.Kind.UNKNOWN);
+    }
+
+    private ProtocolResponse poll(int node, List<String> wanted) {
+        List<Demand> demands = wanted.stream()
+                .map(queue -> Demand.toLease(
+                        1 + queues.indexOf(queue), new DeliveryCommand.Lease(queue, 1, 0, 0, 7), Demand.UNLIMITED))
+                .toList();
+        var request = new ClientRequest.AwaitDemand(1, new ClientRequest.PollId(1, 2), 0, demands, List.of(), 1_000);
+        var response = world.nodes
+                .get(node)
+                .respond(
+                        ClientRequest.decode(request.encode(ClientRequest.VERSION, null)),
+                        CommandCodec.LEVEL,
+                        (role, queue) -> true,
+                        new CompletableFuture<>());
+        world.run(100);
+        return ProtocolResponse.decode(response.getNow(null));
     }
 
     @Test
