@@ -33,6 +33,11 @@ interface Declaration {
     /** Returns those of the {@link #values} that the cluster has. */
     Collection<DeclaredValue> valuesInEffect();
 
+    /** Releases one of the {@link #valuesInEffect}, unless a sibling claims it within this time. */
+    default void handOver(DeclaredValue value, Duration claimTime) {
+        value.handOver(claimTime);
+    }
+
     /** Replaces the differing values that stopped instances have released, and returns whether there were any. */
     boolean takeOver(Duration claimTime);
 

@@ -1,5 +1,7 @@
 package io.raftqueue.spring.internal.declaration;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
@@ -9,22 +11,33 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.text.FilterText;
 import io.raftqueue.internal.text.HeaderFilter;
 import io.raftqueue.spring.internal.support.Loggers;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * The subscription of a listener. A message that a filter has excluded cannot be recovered, so an application only widens an
  * existing filter until it is ready. A failed start leaves the wider filter, because another instance may rely on it by then.
+ * For the same reason, a stopping instance widens its filter for another version that runs, until that one has taken over.
  */
 final class DeclaredSubscription implements Declaration {
     private static final Logger LOG = Loggers.of(QueueConfigurer.class);
 
+    /** Outlasts the time until the instances of a replaced filter report it themselves, at their next comparison. */
+    private static final Duration REPLACED_FILTER_LIFETIME = Duration.ofSeconds(30);
+
     private final RaftQueue<?> topic;
     private final ListenerSubscription declared;
     private final DeclaredValue handover;
+
+    /** What this instance has last put in place of another filter. A widened filter is not that of another version. */
+    private volatile @Nullable Subscription lastReplacement;
 
     DeclaredSubscription(QueueProvider provider, ListenerSubscription declared, HandoverNotes notes) {
         this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
@@ -51,6 +64,10 @@ final class DeclaredSubscription implements Declaration {
         Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
         if (before != null && !before.equals(next)) {
             handover.beforeReplacing(text(before), true);
+            if (!before.equals(lastReplacement)) {
+                handover.reportAlternative(text(wanted), encode(before.filter()), REPLACED_FILTER_LIFETIME);
+            }
+            lastReplacement = next;
         } else if (wanted.equals(before)) {
             handover.join();
         }
@@ -84,10 +101,43 @@ final class DeclaredSubscription implements Declaration {
     }
 
     @Override
+    public void handOver(DeclaredValue value, Duration claimTime) {
+        Subscription own = declared.subscription();
+        String alternative = value.alternative();
+        Subscription successor = alternative == null
+                ? own
+                : Subscription.of(own.queue()).filter(decode(alternative)).dropWhenFull(own.dropWhenFull());
+        Subscription interim = widened(own, successor, Stage.STARTING);
+        if (interim.equals(own)) {
+            value.handOver(claimTime);
+        } else {
+            topic.addSubscription(interim);
+            value.handOver(text(interim), text(successor), claimTime);
+            LOG.info("{} leaves {} until a running instance applies its own", this, describe(interim));
+        }
+    }
+
+    /** Instances of different releases read this text. */
+    private static String encode(List<String> filter) {
+        return filter.stream().map(term -> URLEncoder.encode(term, UTF_8)).collect(Collectors.joining("&"));
+    }
+
+    private static List<String> decode(String filter) {
+        return filter.isEmpty()
+                ? List.of()
+                : Stream.of(filter.split("&", -1))
+                        .map(term -> URLDecoder.decode(term, UTF_8))
+                        .toList();
+    }
+
+    @Override
     public boolean takeOver(Duration claimTime) {
         Subscription wanted = declared.subscription();
         Subscription actual = current();
-        if (actual == null || actual.equals(wanted) || !handover.takeOver(text(actual), claimTime)) {
+        if (actual == null || actual.equals(wanted)) {
+            return false;
+        } else if (!handover.takeOver(text(actual), claimTime)) {
+            handover.reportAlternative(text(actual), encode(wanted.filter()), claimTime);
             return false;
         }
         topic.addSubscription(wanted);

@@ -4,6 +4,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendResult;
 import io.raftqueue.spring.internal.support.Loggers;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -61,6 +62,10 @@ final class DeclaredValue {
 
     private String replacementMarker(String replacing) {
         return note(replacing) + " has replaced another value";
+    }
+
+    private String alternativeMarker(String actual) {
+        return note(actual) + " is not declared by all";
     }
 
     private String reversalMarker() {
@@ -142,6 +147,29 @@ final class DeclaredValue {
     /** Releases the value, unless a sibling claims it within this time. */
     void handOver(Duration claimTime) {
         notes.leave(note(value), claimTime);
+    }
+
+    /**
+     * Releases an interim value that this instance has put in place of its own. A sibling replaces it, and any other instance does
+     * so after the claim time.
+     *
+     * @param successor the value that the other instances declare
+     */
+    void handOver(String interim, String successor, Duration claimTime) {
+        notes.mark(noteForSiblings(interim, value), TAKEOVER_LIFETIME);
+        notes.mark(noteForSiblings(successor, value), TAKEOVER_LIFETIME);
+        notes.leave(note(interim), claimTime);
+    }
+
+    /** Records for a while that some instance declares the alternative instead of this value of the cluster. */
+    void reportAlternative(String actual, String alternative, Duration lifetime) {
+        withoutFailing(() -> notes.mark(alternativeMarker(actual), alternative, lifetime));
+    }
+
+    /** Returns what another instance has recently declared instead of this instance's value, or null. */
+    @Nullable
+    String alternative() {
+        return notes.read(alternativeMarker(value));
     }
 
     /** Returns whether the cluster's value has been released. The caller must then apply this instance's value. */

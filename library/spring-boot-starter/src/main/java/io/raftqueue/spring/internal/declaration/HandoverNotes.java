@@ -2,6 +2,7 @@ package io.raftqueue.spring.internal.declaration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftqueue.MessageStatus;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
@@ -87,6 +88,18 @@ final class HandoverNotes {
         return send(text, marker(text, lifetime));
     }
 
+    /** Sends or renews a marker whose content {@link #read} returns. */
+    void mark(String text, String content, Duration lifetime) {
+        var unused = send(content, marker(text, lifetime));
+    }
+
+    /** Returns the content of a marker, or null if there is none or the token lacks the role {@code browse}. */
+    @Nullable
+    String read(String text) {
+        MessageStatus<String> marker = find(nameOf(text));
+        return marker == null ? null : marker.message().payload();
+    }
+
     private @Nullable SendResult send(String text, SendOptions options) {
         try {
             return refused ? null : notes().submit(text, options);
@@ -118,12 +131,16 @@ final class HandoverNotes {
 
     /** Unlike a cancellation, a read writes nothing to the cluster's log. */
     private boolean isKnownAbsent(String name) {
+        return find(name) == null && mayBrowse.get();
+    }
+
+    private @Nullable MessageStatus<String> find(String name) {
         try {
-            return mayBrowse.get() && notes().find(name) == null;
+            return mayBrowse.get() ? notes().find(name) : null;
         } catch (NotAllowedException | UnsupportedOperationException e) {
             LOG.debug("queue {} cannot be read, so its notes are found by cancelling them", queue, e);
             mayBrowse.set(false);
-            return false;
+            return null;
         }
     }
 

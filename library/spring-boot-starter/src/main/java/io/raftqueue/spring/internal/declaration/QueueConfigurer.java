@@ -294,9 +294,9 @@ public final class QueueConfigurer
             allChanges()
                     .map(change -> change.declaration)
                     .filter(declaration -> declaration.values().stream().anyMatch(released))
-                    .flatMap(declaration -> declaration.valuesInEffect().stream())
-                    .filter(released)
-                    .forEach(value -> value.handOver(claimTime));
+                    .forEach(declaration -> declaration.valuesInEffect().stream()
+                            .filter(released)
+                            .forEach(value -> declaration.handOver(value, claimTime)));
         } catch (RuntimeException e) {
             LOG.warn(
                     "the filters and settings of this instance stay until another instance starts: {}", e.getMessage());

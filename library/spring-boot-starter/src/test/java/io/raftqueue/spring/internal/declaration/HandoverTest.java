@@ -27,11 +27,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.support.GenericApplicationContext;
 
@@ -41,6 +44,7 @@ class HandoverTest {
 
     private static final Version BLUE = new Version("type=paid", "5m");
     private static final Version GREEN = new Version("type=paid,shipped", "7m");
+    private static final Version REFUNDING = new Version("type=paid,refunded", "5m");
     private static final Duration CLAIM_TIME = Duration.ofSeconds(16);
 
     @RegisterExtension
@@ -96,14 +100,7 @@ class HandoverTest {
     }
 
     private void assertApplied(Version version) {
-        assertThat(new Version(
-                        queue("orders")
-                                .subscriptions()
-                                .get(0)
-                                .subscription()
-                                .filter()
-                                .get(0),
-                        queue("billing").settings().get("lease")))
+        assertThat(new Version(filter().get(0), queue("billing").settings().get("lease")))
                 .isEqualTo(version);
     }
 
@@ -144,6 +141,52 @@ class HandoverTest {
                 .open());
 
         aScaleDownChangesNothingUntilTheLastSiblingStops();
+    }
+
+    private List<String> filter() {
+        return queue("orders").subscriptions().get(0).subscription().filter();
+    }
+
+    @ParameterizedTest(name = "{0} instances")
+    @ValueSource(ints = {1, 2})
+    void theRemainingVersionMissesNoEventDuringTheClaimTime(int instances) {
+        start(REFUNDING);
+        List<QueueConfigurer> green =
+                Stream.generate(() -> start(GREEN)).limit(instances).toList();
+        for (QueueConfigurer instance : green) {
+            compareAcrossTheClaimTime();
+            awaitApplied(GREEN);
+            stop(instance);
+            assertThat(filter()).containsExactly("type=paid,refunded,shipped");
+        }
+        awaitApplied(REFUNDING);
+    }
+
+    @Test
+    void aFilterIsNotWidenedForAVersionThatHasStopped() {
+        QueueConfigurer old = start(REFUNDING);
+        QueueConfigurer first = start(GREEN);
+        start(GREEN);
+        stop(old);
+        TestClock.of(node).advance(Duration.ofMinutes(1));
+        compareAcrossTheClaimTime();
+
+        stop(first);
+
+        assertApplied(GREEN);
+    }
+
+    @Test
+    void aSiblingThatWasCutOffGetsItsFilterBackAfterAWidening() {
+        start(REFUNDING);
+        QueueConfigurer first = start(GREEN);
+        QueueConfigurer second = start(GREEN);
+        kill(second);
+        stop(first);
+        awaitApplied(REFUNDING);
+
+        running.add(second);
+        awaitApplied(GREEN);
     }
 
     @Test
