@@ -22,6 +22,9 @@ final class Exchange {
 
     int attempts;
 
+    /** How many attempts were aborted or arrived out of order, which does not show that a server is slow. */
+    int blameless;
+
     /** The connection on which another thread has written the request, until the first attempt has taken it over. */
     @Nullable
     Standby written;

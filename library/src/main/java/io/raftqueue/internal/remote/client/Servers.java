@@ -41,7 +41,7 @@ final class Servers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Servers.class);
     private static final int INITIAL_TIMEOUT_MILLIS = 2_000;
 
-    /** The timeout doubles with each attempt, at most this often. */
+    /** The timeout doubles with each attempt that a server has failed, at most this often. */
     private static final int MAX_TIMEOUT_DOUBLINGS = 3;
 
     /** Callers that wait for a message have no deadline, so an outage is logged after this time. */
@@ -182,7 +182,8 @@ final class Servers implements AutoCloseable {
         if (exchange.epoch != null && exchange.epoch.number() != epoch.number()) {
             throw new ClusterBinding.ClusterChangedException();
         }
-        int timeoutMillis = INITIAL_TIMEOUT_MILLIS << Math.min(exchange.attempts++, MAX_TIMEOUT_DOUBLINGS);
+        int timeoutMillis =
+                INITIAL_TIMEOUT_MILLIS << Math.min(exchange.attempts++ - exchange.blameless, MAX_TIMEOUT_DOUBLINGS);
         long sentAt = written ? exchange.startedAt : clock.nanoTime();
         ProtocolResponse response = servers.get(index).send(exchange, request, epoch.cluster(), timeoutMillis);
         checkDefinitive(index, response);
@@ -222,6 +223,7 @@ final class Servers implements AutoCloseable {
         exchange.isolatedFailures += exchange.attempts > 1 && respondedAt - exchange.failedAt > 0 ? 1 : 0;
         exchange.failedAt = now;
         if (failure.kind == AttemptFailure.Kind.ABORTED || failure.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
+            exchange.blameless++;
             return;
         }
         // Only a request that may have been applied has to find a newer server.

@@ -142,7 +142,7 @@ class DemandPollsTest extends ScriptedClientFixture {
         awaitLease();
         var poll = first.next(AwaitDemand.class);
 
-        clock.advance(ofMillis(3_600));
+        staySilentFor(ofMillis(3_600));
 
         assertThat(second.next(RevokePolls.class).request.polls()).containsExactly(poll.request.poll());
     }

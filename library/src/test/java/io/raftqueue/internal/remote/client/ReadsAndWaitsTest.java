@@ -4,6 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
@@ -58,6 +59,18 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         next.reject(2, Kind.NOT_ALLOWED);
         allowed.get();
         assertFails(forbidden, NotAllowedException.class);
+    }
+
+    /** Behind a load balancer, the retry may take an idle connection to a node that has fallen silent. */
+    @Test
+    void attemptThatArrivedOutOfOrderDoesNotLengthenTheTimeout() throws Exception {
+        client.readBarrier(deadline);
+        first.next(GetStats.class).reject(0, Kind.OUT_OF_ORDER);
+        first.next(GetStats.class);
+
+        staySilentFor(ofMillis(2_100));
+
+        await().until(() -> client.describeState().contains("no response in time"));
     }
 
     @Test
@@ -197,7 +210,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         client.awaitOutcome(new OutcomeLookup("q", 1), 1);
         first.next(GetOutcomes.class);
 
-        clock.advance(ofMillis(3_600));
+        staySilentFor(ofMillis(3_600));
 
         second.next(GetOutcomes.class);
     }

@@ -1,12 +1,14 @@
 package io.raftqueue.internal.remote.client;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -53,6 +55,15 @@ abstract class ScriptedClientFixture {
         var read = client.readBarrier(deadline);
         first.next(ClientRequest.GetStats.class).respond();
         read.get();
+    }
+
+    /** Advances the clock once the only request in flight waits for its response, because that restarts its timeout. */
+    void staySilentFor(Duration time) {
+        await().until(() -> Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread -> thread.getKey().getName().equals("raftqueue-client-http"))
+                .flatMap(thread -> Arrays.stream(thread.getValue()))
+                .anyMatch(frame -> frame.getClassName().endsWith(".ResponseHead")));
+        clock.advance(time);
     }
 
     static void assertFails(Future<?> call, Class<? extends Throwable> type) {
