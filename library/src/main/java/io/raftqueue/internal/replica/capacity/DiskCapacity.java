@@ -34,10 +34,10 @@ public final class DiskCapacity {
     /** The space of a member that has no watermark, or has not reported. It is small enough for sums. */
     public static final long UNLIMITED = PeerMessage.MemberReport.MAX_BYTES;
 
-    /** Error texts and progress may take this part of the watermark, in equal parts for all queues. */
+    /** Error texts and progress may always take this fraction of the watermark, divided equally among the queues. */
     private static final int NOTE_RESERVE_DIVISOR = 16;
 
-    /** What had been stored at some time. */
+    /** This node's counters at one moment. Their growth since then tells how much of a member's reported space is gone. */
     public record Totals(long appliedBytes, long heldBytes, long settledBytes) {}
 
     private record Sample(long space, Totals before) {}
@@ -124,7 +124,7 @@ public final class DiskCapacity {
                 held, new ShareRule.Pool(limit(), remaining - pending, lastSegment), claim);
     }
 
-    /** Called regularly, with the current voters. */
+    /** Sets the current voters, and forgets the space of other members and old refusals. Called regularly. */
     public void refresh(List<UUID> incarnations) {
         shares.forgetOldRefusals();
         voters = incarnations;
@@ -158,7 +158,7 @@ public final class DiskCapacity {
         estimate();
     }
 
-    /** Called for each entry, before {@link #onApplied}. */
+    /** Counts an entry that stores results, error texts, progress or the sends of an ack. Call it before {@link #onApplied}. */
     public void onBatchApplied(List<Command> commands, int bytes) {
         for (Command command : commands) {
             if (command.bodies() > 0
@@ -313,7 +313,10 @@ public final class DiskCapacity {
                 largest);
     }
 
-    /** The size of the other files is unknown. If they have filled the disk, the size of the log stands for it. */
+    /**
+     * Returns the figures for a refusal. The size of other files is unknown, so if they have filled the disk, the log's size
+     * stands for it.
+     */
     private ShortageTexts.Totals describeTotals() {
         return new ShortageTexts.Totals(
                 "the disk", used(), limit(), new Usage(holdsLittle() ? logBytes : 0, UsagePart.OTHER_FILES));

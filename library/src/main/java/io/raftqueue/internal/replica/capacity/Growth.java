@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An estimate of what a command will add to the state, made before it is proposed. The state itself is measured. */
 public final class Growth {
-    /** Of a command that is admitted unchanged, however full the node is. */
+    /** The growth of a command that is admitted unchanged, however full the node is. */
     public static final Growth NONE = new Growth();
 
     static final long MESSAGE_BYTES = 32;
@@ -30,7 +30,7 @@ public final class Growth {
     private static final long NAME_BYTES = 48;
     private static final long KEY_BYTES = 72;
 
-    /** The name and the counts of a tenant that a queue does not have yet. */
+    /** The heap for the name and the counters of a tenant that is new to a queue. */
     static final long NEW_TENANT_BYTES = 96;
 
     // The first pages of a queue's tables, and of those of its tenants, which take as much as dozens of messages.
@@ -39,7 +39,7 @@ public final class Growth {
 
     final ResourceGrowth heap = new ResourceGrowth();
 
-    /** Its bytes are the encoded size of the command without results, or 0 if it stores no new message. */
+    /** The growth on the disk: the encoded size of the command without results, or 0 if it stores no new message. */
     final ResourceGrowth disk = new ResourceGrowth();
 
     /** The bytes of results, error texts and progress, which {@link #disk} does not include. Set at admission, which may drop them. */
@@ -48,7 +48,7 @@ public final class Growth {
     /** The queues that the command creates. */
     Set<String> newQueues = Set.of();
 
-    /** The queues for whose first tables {@link #heap} has room. */
+    /** The queues whose first tables are included in {@link #heap}. */
     Set<String> newTables = Set.of();
 
     private boolean mayBeRetry;
@@ -136,7 +136,9 @@ public final class Growth {
                 : Math.min(lease.max(), from.available(true));
     }
 
-    /** A service repeats its subscription at every start, which must work however full the heap is. */
+    /**
+     * Returns the heap of the new subscriptions only. A service repeats its own at every start, which must work in a full heap.
+     */
     private static long addedBytes(Subscribe command, @Nullable ReplicatedQueueStats topic) {
         List<Subscriber> known =
                 subscribers(topic).stream().map(SubscriberStats::subscriber).toList();
@@ -243,7 +245,7 @@ public final class Growth {
         return copies;
     }
 
-    /** Whether the command has a key, a retry id or an ack, by which the state could know it. */
+    /** Whether the command has a key, a retry ID or an ack, by which the state can recognize a repetition. */
     public boolean mayBeRetry() {
         return mayBeRetry;
     }

@@ -53,13 +53,13 @@ public final class HeapCapacity implements AutoCloseable {
     /** The smallest heap that the manual recommends. A voter with less may be a limited node in a large JVM. */
     private static final long RECOMMENDED_HEAP = 128 << 20;
 
-    /** At least what one record of an ack or a send is charged, so that no more of them are forgotten than necessary. */
+    /** An upper bound of the heap that one retry record is charged. Dividing by it forgets no more records than necessary. */
     private static final int RECORD_BYTES = 128;
 
     /** Records free their heap by the page, so forgetting fewer would often free nothing. */
     private static final int MIN_FORGOTTEN_RECORDS = 128;
 
-    /** However much is promised to idle queues, the large ones leave this part of the heap to the smaller ones. */
+    /** The limits of large queues are lowered to leave this part of the heap to small ones, beside what is set aside. */
     private static final int MIN_RESERVE_DIVISOR = 32;
 
     /** The limit for outcomes changes in this many steps, because each change is a log entry. */
@@ -86,16 +86,16 @@ public final class HeapCapacity implements AutoCloseable {
     /** The queues that admitted commands are about to create. */
     private final Set<String> newQueues = new HashSet<>();
 
-    /** Likewise the queues that are about to get their first tables. */
+    /** The queues for which admitted commands are about to create the tables of tracked messages and keys. */
     private final Set<String> newTables = new HashSet<>();
 
     private volatile HeapUsage usage = new HeapUsage(0, 0, 0);
     private volatile long logIndexBytes;
 
-    /** Those of the smallest voter. */
+    /** The limits that admission applies: those for the heap of the smallest voter. */
     private volatile MemoryLimits limits;
 
-    /** Null if that is this node. */
+    /** The ID of the voter with the smallest heap, or null if no voter has less than this node. */
     private @Nullable String smallestVoter;
 
     /** Whether the JVM's heap is nearly full, and the content of the queues takes a significant part of it. */
@@ -144,7 +144,9 @@ public final class HeapCapacity implements AutoCloseable {
         return ShareRule.LOG_INDEX.allows(logIndexBytes, 1, limits.logIndex() - logIndexBytes);
     }
 
-    /** This node's own limit has been applied while the batch was collected. */
+    /**
+     * Returns the largest batch that a smaller voter can take. This node's own limit was checked when the batch was collected.
+     */
     private long largestBatch() {
         return smallestVoter == null
                 ? Long.MAX_VALUE
@@ -232,7 +234,7 @@ public final class HeapCapacity implements AutoCloseable {
         return (long) ((double) state.used() * ownLimits.heap() / ownLimits.budget());
     }
 
-    /** Returns the bytes from which the largest queues are refused. Thread-safe. */
+    /** Returns the value of {@link #used} at which the sends of the largest queues are refused. Thread-safe. */
     public long limit() {
         return limitFor(false);
     }
@@ -319,7 +321,7 @@ public final class HeapCapacity implements AutoCloseable {
         return limits.stateWithReserve() - Math.min(usages.promisedHeap(), forContent / 2);
     }
 
-    /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
+    /** Whether the heap can hold this many bytes of pages that were copied because a snapshot is being written. Thread-safe. */
     public boolean hasRoomForCopies(long bytes) {
         return bytes
                 <= Math.max(
@@ -331,7 +333,7 @@ public final class HeapCapacity implements AutoCloseable {
      * Returns what this member can spare for outcomes: two thirds of what the other state leaves, because a row may be larger
      * than it counts. In a heap that the application has filled, they stop growing.
      *
-     * @param countedBytes what they count now
+     * @param countedBytes the heap that the stored outcomes are charged now
      */
     public long outcomeLimit(long countedBytes) {
         long step = ownLimits.outcomes() / OUTCOME_STEPS;
@@ -362,7 +364,10 @@ public final class HeapCapacity implements AutoCloseable {
         return Math.max(1, Math.min(MAX_RESERVED_LEASES, reserved));
     }
 
-    /** The queue's keys do not count, because its consumers can do nothing about them. */
+    /**
+     * Returns how many messages a queue may lease without the reserve. Its keys do not count, because its consumers cannot free
+     * them.
+     */
     private long leasableInShare(String queue, long ownPending, long pending) {
         return roomOfQueues(charged(usages.of(queue).messageHeap()) + ownPending, pending, true) / MESSAGE_BYTES;
     }
@@ -378,7 +383,7 @@ public final class HeapCapacity implements AutoCloseable {
         DeliveryCommand.Lease restricted =
                 queue == null || leasable >= lease.max() ? lease : limit(lease, queue, (int) leasable);
         if (lease.consumer() != null && leasableInShare(lease.queue(), 0, 0) == 0) {
-            restricted = restricted.withoutConsumer(); // a name takes as much as ten messages
+            restricted = restricted.withoutConsumer(); // a consumer's name takes the heap of ten messages
         }
         return ClientCommand.replacing(submitted, restricted);
     }
@@ -439,7 +444,10 @@ public final class HeapCapacity implements AutoCloseable {
         return ofExpiries != null ? ofExpiries : indexRejection(growth.disk);
     }
 
-    /** A queue with a {@code timeToLive} keeps about a hundred expiry times for its untracked messages, which cannot be merged. */
+    /**
+     * Whether plain sends are judged by the expiry times of their queues. A queue with a {@code timeToLive} keeps about a
+     * hundred of them for its untracked messages, and they cannot be merged.
+     */
     private boolean limitsExpiryTimes() {
         return charged(usages.expiryHeap()) > limits.plainMessageDetails() && isNearlyFull();
     }
@@ -463,7 +471,7 @@ public final class HeapCapacity implements AutoCloseable {
         return null;
     }
 
-    /** The first progress of a message widens its row. A queue that is full for sends may have it for only a few jobs. */
+    /** Refuses the first progress of a message, which takes heap, if its queue is full for sends and a few jobs have progress. */
     private @Nullable RaftQueueException progressRejection(StoreProgress progress) {
         String queue = progress.queue();
         QueueUsage held = usages.of(queue);
@@ -494,7 +502,10 @@ public final class HeapCapacity implements AutoCloseable {
                 totals(drains));
     }
 
-    /** The queues themselves, apart from their content, count as one user. It has the higher limit, so that a full queue prevents no new one. */
+    /**
+     * Judges the creation of queues. The fixed heap of all queues counts as one user, with the limit for leases, so that a queue
+     * that is full for sends prevents no new queue.
+     */
     private @Nullable RaftQueueException creationRejection(Set<String> queues) {
         long pending = (long) HeapUsage.QUEUE_BYTES * newQueues.size();
         List<String> missing = queues.stream()
@@ -507,7 +518,10 @@ public final class HeapCapacity implements AutoCloseable {
         return texts.refusal(CapacityRefusal.NEW_QUEUE, holdingOf(missing.get(0)), null, 0, totals(true));
     }
 
-    /** The log does not index by queue alone, so each queue is charged by its part of the disk. */
+    /**
+     * Judges a send by the heap of the log's index. That is not measured for each queue, so a queue is charged in proportion to
+     * its bytes on disk.
+     */
     private @Nullable RaftQueueException indexRejection(ResourceGrowth disk) {
         if (isIndexPlentiful()) {
             return null;
@@ -537,7 +551,7 @@ public final class HeapCapacity implements AutoCloseable {
         }
     }
 
-    /** Called when the command was applied, or never will be. */
+    /** Ends a {@linkplain #reserve reservation}, when its command was applied or never will be. */
     public void release(Growth growth) {
         if (growth.isPlainSend()) {
             return;
@@ -559,7 +573,7 @@ public final class HeapCapacity implements AutoCloseable {
         return smallestVoter == null ? "this node's heap" : "the heap of " + smallestVoter + ", the smallest voter";
     }
 
-    /** @param drains whether the higher limit applied */
+    /** Returns the figures for a refusal, with the limit for leases if {@code drains} is set, and otherwise that for sends. */
     private ShortageTexts.Totals totals(boolean drains) {
         Map<UsagePart, Long> parts = Map.of(
                 UsagePart.QUEUES, usage.fixed(),
@@ -573,13 +587,16 @@ public final class HeapCapacity implements AutoCloseable {
         return new Shares.Holding(queue, usages.of(queue).chargedHeap());
     }
 
-    /** Returns what counts against the leases and the progress of a queue. */
+    /** Returns the heap of a queue without its keys, by which its leases and its progress are judged. */
     private Usage withoutKeys(String queue) {
         QueueUsage held = usages.of(queue);
         return new Usage(charged(held.messageHeap()), held.largestPartForLeases());
     }
 
-    /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */
+    /**
+     * Whether the JVM's heap is still nearly full. It may collect garbage first, because an idle application that has released
+     * its memory triggers no collection.
+     */
     private boolean isHeapStillShort() {
         long now = nanoTime.getAsLong();
         if (now - nextCollection >= 0) {
@@ -589,7 +606,7 @@ public final class HeapCapacity implements AutoCloseable {
         return state.budget().isHeapShort();
     }
 
-    /** Also logs the reason, because workers just keep waiting and see no exception. */
+    /** Returns the refusal of a lease, or null. It also logs the refusal, because workers keep waiting and see no exception. */
     private @Nullable RaftQueueException leaseRejection(String queue, ResourceGrowth added) {
         var user = new Shares.User(queue, null);
         if (leasable(queue) > 0) {

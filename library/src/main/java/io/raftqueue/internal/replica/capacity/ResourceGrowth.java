@@ -15,7 +15,10 @@ final class ResourceGrowth {
     /** The tenants that grow; an empty name stands for the messages without one. */
     Set<String> tenants = Set.of();
 
-    /** Those for whom the bytes count until the command is applied. Empty while the resource is plentiful. */
+    /**
+     * The queue and the tenant to which the bytes are charged until the command is applied. Empty while the resource is
+     * plentiful.
+     */
     List<Shares.User> users = List.of();
 
     void add(String queue, @Nullable String tenant, long more) {

@@ -56,7 +56,7 @@ enum ShareRule {
 
     private static final int MARGIN_DIVISOR = 64;
 
-    /** Above the limit on queues, so that equal queues which fill a resource together do not count as tiny. */
+    /** Exceeds the maximum of 10,000 queues, so that equal queues which fill a resource together do not count as tiny. */
     private static final int TINY_DIVISOR = 16_384;
 
     private static final int SMALL_DIVISOR = 4;
@@ -69,7 +69,7 @@ enum ShareRule {
     /** Larger than a small queue's, because small tenants must still send when the small queues have used up theirs. */
     private static final int OVERDRAFT_OF_SMALL_TENANT = 3;
 
-    /** In a heap of any size, a step admits a first message with the tables that it creates. */
+    /** The least that {@code MARGIN_IN_STEPS} allows a request: enough for a first message and the tables that it creates. */
     private static final long MIN_STEP_BYTES = 8 << 10;
 
     private static final int BESIDE_RECORDS_DIVISOR = 8;

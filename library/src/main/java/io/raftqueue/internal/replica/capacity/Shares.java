@@ -35,7 +35,10 @@ final class Shares {
     private static final long REFUSAL_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_REMEMBERED = 256;
 
-    /** A topic and its subscribers. Refusals are not charged to the heap, and one command can grow all queues. */
+    /**
+     * Bounds the queues that a remembered refusal lists, because that list is not charged to the heap. It fits a topic with all
+     * its subscribers.
+     */
     private static final int MAX_REMEMBERED_QUEUES = 1 + Subscriber.MAX_SUBSCRIBERS;
 
     /** Ranking reads all queues, so a flood of refused sends must not repeat it. */
@@ -66,7 +69,7 @@ final class Shares {
         }
 
         /**
-         * Returns how much queues that hold so much may still add.
+         * Returns the bytes that a command may add to queues that hold {@code held} bytes together.
          *
          * @param pending what admitted commands are about to add
          * @param drains whether the command helps to empty a queue, which may have a higher limit
@@ -74,7 +77,7 @@ final class Shares {
         long room(long held, long pending, Claim claim, boolean drains);
     }
 
-    /** @param tenant null for the whole queue, and empty for its messages without a tenant */
+    /** A queue, if {@code tenant} is null, or one of its tenants. An empty name stands for the messages without a tenant. */
     record User(String queue, @Nullable String tenant) {
         String tenantName() {
             return "".equals(tenant) ? "the part without a tenant" : "tenant " + tenant;
@@ -102,7 +105,10 @@ final class Shares {
         }
     }
 
-    /** Sends of this size may keep failing although the smallest would fit. */
+    /**
+     * A user's latest refused send. It keeps the user reported as refused while such a send would fail, even if the smallest
+     * would fit.
+     */
     private record Refusal(List<String> queues, long bytes, long nanos) {}
 
     private final Resource resource;
@@ -163,7 +169,7 @@ final class Shares {
         return excess;
     }
 
-    /** Thread-safe without a tenant. */
+    /** Returns the overdraft of a command that adds {@code more} bytes to these queues. Thread-safe if {@code tenant} is null. */
     private Claim claim(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
         boolean smallQueue = ShareRule.isSmall(
                 held + more, resource.heldByAll(), usages.all().size());
@@ -190,7 +196,9 @@ final class Shares {
         return tenantRule.room(ofTenant, new ShareRule.Pool(ofQueues + room, room, 0), Claim.NONE);
     }
 
-    /** Returns null if neither these queues nor the command have tenants. */
+    /**
+     * Returns the tenant of a command that holds the most in these queues, or null if neither they nor the command have tenants.
+     */
     private @Nullable Holding largestTenant(String addressed, Collection<String> queues, Collection<String> tenants) {
         Holding largest = null;
         for (String tenant : tenants) {
@@ -229,7 +237,7 @@ final class Shares {
         count(added, -added.bytes);
     }
 
-    /** Counts bytes in flight that belong to no user's share; negative ones end that. */
+    /** Counts bytes in flight that belong to no user's share. A negative number releases them. */
     void addPending(long bytes) {
         pending += bytes;
     }
@@ -304,7 +312,7 @@ final class Shares {
         return largest().stream().map(Holding::user).anyMatch(this::refuses);
     }
 
-    /** Returns the largest user if that is another queue with more; otherwise null. */
+    /** Returns the largest user if it is in another queue and holds more than the refused one; otherwise null. */
     @Nullable
     Holding largerThan(Holding refused) {
         return largest().stream()
@@ -334,7 +342,9 @@ final class Shares {
         return new Usage(Math.min(bytes, resource.occupied()), UsagePart.largest(parts));
     }
 
-    /** Returns what a sender could spare by sending less at once: all in flight, and its command unless that has one message. */
+    /**
+     * Returns the bytes that smaller or fewer requests would avoid: those in flight, and those of this command if it is a batch.
+     */
     long reducibleBytes(Command command, ResourceGrowth growth) {
         return pending + (command.bodies() > 1 ? growth.bytes : 0);
     }
@@ -352,7 +362,7 @@ final class Shares {
         return ranking;
     }
 
-    /** @param queues a queue, or a topic followed by its subscribers */
+    /** A candidate for {@link #largest}. Its {@code queues} are one queue, or a topic followed by its subscribers. */
     private record Ranked(List<String> queues, long bytes) {}
 
     private List<Holding> rank() {

@@ -105,7 +105,7 @@ final class ShortageTexts {
      * Describes the resource for operators, or returns null while enough of it is left.
      *
      * @param kind {@code heap} or {@code disk}
-     * @param where follows the limit
+     * @param where the text after the limit, which names the voter that sets it; may be empty
      */
     @Nullable
     Shortage shortage(String kind, Totals totals, String where) {
