@@ -83,6 +83,18 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    void receiverThatStartsOverGetsTheFirstChunkAgain() {
+        transfers.begin(LAGGING, 0);
+        acknowledgeChunk(10);
+        SnapshotChunk first = chunks().get(0);
+
+        transfers.onProgress(LAGGING.incarnation(), new SnapshotProgress(first.transferId(), 0, false), 20 * MILLI);
+
+        assertThat(chunks()).extracting(SnapshotChunk::offset).containsExactly(0L, (long) first.bytes().length, 0L);
+        assertThat(chunks().get(2).bytes()).isEqualTo(first.bytes());
+    }
+
+    @Test
     void abandonedTransferIsCleanedUp() {
         transfers.begin(LAGGING, 0);
         SnapshotChunk first = chunks().get(0);

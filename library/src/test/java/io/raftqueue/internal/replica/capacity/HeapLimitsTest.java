@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.Scheduling;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +41,21 @@ class HeapLimitsTest extends SmallHeapFixture {
         assertThat(usedAtBoundary(sendDelayed())).isEqualTo(300_000);
         assertThat(usedAtBoundary(new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), twice)))
                 .isEqualTo(375_000);
+    }
+
+    @Test
+    void aFullQueueRefusesEveryOptionThatTracksAMessage() {
+        fillWithDelayed("q");
+        var named = PLAIN.withHeaders(Map.of(ReservedHeaders.NAME, "n"));
+
+        assertThat(List.of(
+                        delayed(),
+                        new OutgoingMessage(GROUPED, -1, -1),
+                        new OutgoingMessage(PLAIN, -1, 1_000),
+                        new OutgoingMessage(PLAIN, -1, -1, new Scheduling(1, Scheduling.OnName.UNNAMED, false)),
+                        new OutgoingMessage(named, -1, -1, new Scheduling(0, Scheduling.OnName.REPLACE, false))))
+                .allMatch(message -> isRejected(new SendingCommand.SendEach("q", List.of(message))));
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
     }
 
     @Test
