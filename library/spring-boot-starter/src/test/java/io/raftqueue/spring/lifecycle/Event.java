@@ -80,8 +80,8 @@ enum Event {
         }
     };
 
-    /** Running instances compare their declarations with the cluster every five seconds. */
-    private static final Duration LONGER_THAN_A_HANDOVER = Duration.ofSeconds(6);
+    /** A value that no instance claims is replaced after 15 s, at the next comparison. Those are 5 s apart. */
+    private static final Duration LONGER_THAN_A_HANDOVER = Duration.ofSeconds(21);
 
     /** @param order the instances, shuffled */
     abstract void run(Platform platform, List<Instance> order, Version current, Random random) throws Exception;

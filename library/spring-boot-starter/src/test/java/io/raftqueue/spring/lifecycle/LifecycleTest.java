@@ -94,6 +94,6 @@ class LifecycleTest {
         platform.instances().forEach(Instance::awaitReady);
         platform.awaitFullRedundancy();
         platform.awaitSettings(platform.instances().get(0).version());
-        platform.awaitTraffic(Duration.ofMillis(500));
+        platform.awaitTraffic(Traffic.INTERVAL);
     }
 }

@@ -24,7 +24,10 @@ final class StatusReporter implements DisposableBean {
 
     static final String TIME_TO_LIVE = "timeToLive";
 
-    /** Once the traffic has ended: the queues with ready or leased messages, which would raise an alert if they stayed. */
+    /**
+     * Once the traffic has ended: the queues with ready or leased messages, which would raise an alert if they stayed. Handover
+     * notes may stay for minutes; {@code HandoverTest} shows that they expire before the alert.
+     */
     static final String BACKLOG = "backlog";
 
     private final Service service;
@@ -59,6 +62,7 @@ final class StatusReporter implements DisposableBean {
                         queues.stream()
                                 .filter(queue -> queue.depth() + queue.leased() + queue.blocked() > 0)
                                 .map(QueueStats::name)
+                                .filter(name -> !name.endsWith(".handover"))
                                 .toList());
             }
         } catch (RaftQueueException e) {

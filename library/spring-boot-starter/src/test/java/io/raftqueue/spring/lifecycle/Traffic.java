@@ -17,7 +17,7 @@ import org.springframework.context.SmartLifecycle;
  */
 final class Traffic implements SmartLifecycle {
     /** In this time, every instance sends one round of messages. */
-    static final Duration INTERVAL = Duration.ofMillis(250);
+    static final Duration INTERVAL = Duration.ofMillis(400);
 
     private static final int WEB_SERVER_PHASE = SmartLifecycle.DEFAULT_PHASE - 1024;
 
