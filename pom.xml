@@ -84,21 +84,22 @@
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. -->
     <jgroups.version>5.4.13</jgroups.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
+    <jackson-annotations.version>2.23</jackson-annotations.version>
     <jackson3.version>3.1.8</jackson3.version>
     <slf4j.version>2.0.20</slf4j.version>
     <undertow.version>2.4.4.Final</undertow.version>
     <h2.version>2.4.240</h2.version>
     <jspecify.version>1.0.1</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.8</logback.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <archunit.version>1.5.0</archunit.version>
     <guava.version>33.5.0-jre</guava.version>
-    <jazzer.version>0.24.0</jazzer.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <playwright.version>1.64.0</playwright.version>
@@ -143,6 +144,12 @@
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Otherwise the starter gets the older version that Jackson 3 needs. -->
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>${jackson-annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.datatype</groupId>
