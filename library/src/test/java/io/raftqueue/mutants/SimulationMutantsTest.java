@@ -126,8 +126,8 @@ class SimulationMutantsTest {
         CLEANER_WAITS_FOR_TOO_MUCH_GARBAGE(
                 NODES,
                 "queue/Cleaning",
-                "&& dead >= queue.tracked.logBytes()",
-                "&& dead >= 20 * queue.tracked.logBytes()");
+                "&& dead / minGain >= queue.tracked.logBytes()",
+                "&& dead / minGain >= 20 * queue.tracked.logBytes()");
 
         final String test;
         final Change change;

@@ -19,6 +19,7 @@ final class CompactedFileWriter implements AutoCloseable {
     private final String name;
     private final long sequence;
     private final long installedWith;
+    private final long keptFree;
     private final DiskFile file;
     private final Segment segment;
     private final TreeMap<Long, RunList> runs = new TreeMap<>();
@@ -30,7 +31,8 @@ final class CompactedFileWriter implements AutoCloseable {
     private long messages;
     private boolean published;
 
-    CompactedFileWriter(LogComponents parts, long sequence, long installedWith) throws IOException {
+    CompactedFileWriter(LogComponents parts, long sequence, long installedWith, long keptFree) throws IOException {
+        this.keptFree = keptFree;
         this.parts = parts;
         this.sequence = sequence;
         this.installedWith = installedWith;
@@ -81,11 +83,7 @@ final class CompactedFileWriter implements AutoCloseable {
         if (segment.end() > RECORD_BYTES && unwritten.size() + payload.length < RECORD_BYTES) {
             unwritten.putBytes(header).putBytes(payload);
         } else {
-            SegmentPreallocator.requireFreeSpace(
-                    parts.disk,
-                    unwritten.size()
-                            + RecordFormat.sizeOf(record)
-                            + SegmentPreallocator.margin(parts.options.segmentBytes()));
+            SegmentPreallocator.requireFreeSpace(parts.disk, unwritten.size() + RecordFormat.sizeOf(record) + keptFree);
             flush();
             file.writeFully(ByteBuffer.wrap(header), segment.end());
             file.writeFully(ByteBuffer.wrap(payload), segment.end() + header.length);

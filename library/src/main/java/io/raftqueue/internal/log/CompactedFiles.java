@@ -45,7 +45,12 @@ final class CompactedFiles {
 
     /** Starts a new file with a unique sequence number. Thread-safe. */
     CompactedFileWriter newWriter(long installedWith) throws IOException {
-        return new CompactedFileWriter(parts, nextSequence.getAndIncrement(), installedWith);
+        return newWriter(installedWith, SegmentPreallocator.margin(parts.options.segmentBytes()));
+    }
+
+    /** Like {@link #newWriter(long)}, for a file that must leave this much disk space. */
+    CompactedFileWriter newWriter(long installedWith, long keptFree) throws IOException {
+        return new CompactedFileWriter(parts, nextSequence.getAndIncrement(), installedWith, keptFree);
     }
 
     CompactedFile open(String name) throws IOException {

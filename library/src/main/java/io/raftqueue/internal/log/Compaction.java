@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +27,20 @@ final class Compaction implements AutoCloseable {
     private record Chunk(CompactedFile file, long firstId, int count, long ordinal, int slot) {}
 
     private final LogComponents parts;
+    private final long keptFree;
+    private final LongConsumer onPublished;
     private @Nullable CompactedFileWriter writer;
     private long copiedBytes;
     private long skippedBytes;
 
-    Compaction(LogComponents parts) {
+    /**
+     * @param keptFree the disk space that the new files must leave
+     * @param onPublished receives the size of each new file
+     */
+    Compaction(LogComponents parts, long keptFree, LongConsumer onPublished) {
+        this.keptFree = keptFree;
         this.parts = parts;
+        this.onPublished = onPublished;
     }
 
     /** Returns the bytes of the messages that were read so far, whether they were copied or not. */
@@ -39,26 +48,29 @@ final class Compaction implements AutoCloseable {
         return copiedBytes + skippedBytes;
     }
 
-    /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
-    boolean copy(Segment segment, long maxBytes) throws IOException {
-        if (segment.liveMessages() * Integer.BYTES > maxBytes) {
-            return false; // subscribers share slots, so the locations alone could fill the heap
-        }
-        Records records = new Records(maxBytes);
+    /**
+     * Copies a segment's live messages, unless they exceed {@code maxBytes}.
+     *
+     * @param maxMeasuredBytes how many bytes to read of messages that are not copied; at least {@code maxBytes}
+     * @return null if it has copied them, otherwise the sizes of those that it has read
+     */
+    @Nullable
+    BodySizes copy(Segment segment, long maxBytes, long maxMeasuredBytes) throws IOException {
+        Records records = new Records(maxBytes, maxMeasuredBytes);
         long passes = Math.min(segment.liveMessages(), segment.runs().runs()) / RUNS_PER_PASS + 1;
         long step = (segment.lastIndex() - segment.firstIndex()) / passes + 1;
-        for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.overLimit; from += step) {
+        for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.measured; from += step) {
             copyEntries(segment, from, from + step - 1, records);
         }
-        if (records.overLimit) {
-            skippedBytes += records.totalBytes;
-            return false;
+        if (records.sizes.totalBytes() > maxBytes) {
+            skippedBytes += records.sizes.totalBytes();
+            return records.sizes;
         }
         for (QueueRecords queue : records.byQueue.values()) {
             queue.endRecord();
             write(queue);
         }
-        return true;
+        return null;
     }
 
     private void copyEntries(Segment segment, long fromEntry, long toEntry, Records records) throws IOException {
@@ -66,7 +78,7 @@ final class Compaction implements AutoCloseable {
         segment.runs().forEach((uid, group) -> {
             QueueBodies queue =
                     group.entry > toEntry || group.lastEntry() < fromEntry ? null : parts.messages.queue(uid);
-            if (queue == null || records.overLimit) {
+            if (queue == null || records.measured) {
                 return;
             }
             for (MessageRange range : queue.readableWithin(group.firstId, group.nextId())) {
@@ -89,29 +101,32 @@ final class Compaction implements AutoCloseable {
         runs.sort(Comparator.comparingLong(Run::entry)); // stable, so the ids of each queue still ascend
         Entry entry = null;
         for (Run run : runs) {
-            if (!records.overLimit && (entry == null || entry.index() != run.entry())) {
+            if (!records.measured && (entry == null || entry.index() != run.entry())) {
                 entry = parts.reader.entry(run.entry());
             }
-            for (int i = 0; i < run.count() && entry != null && !records.overLimit; i++) {
+            for (int i = 0; i < run.count() && entry != null && !records.measured; i++) {
                 records.add(run.uid(), run.firstId() + i, parts.bodies.format.body(entry.payload(), run.slot() + i));
             }
         }
     }
 
-    /** Like {@link #copy(Segment, long)}. The file is read twice, so that its messages need not fit into the heap. */
-    boolean copy(CompactedFile file, long maxBytes) throws IOException {
-        long[] bytes = new long[1];
+    /** Like {@link #copy(Segment, long, long)}. The file is read twice, so that its messages need not fit into the heap. */
+    @Nullable
+    BodySizes copy(CompactedFile file, long maxBytes, long maxMeasuredBytes) throws IOException {
+        BodySizes sizes = new BodySizes();
         read(List.of(file), queue -> {
-            queue.payloads.forEach(payload -> bytes[0] += payload.length - CompactedFile.RECORD_HEADER_BYTES);
+            for (byte[] payload : queue.payloads) {
+                CompactedFile.bodies(payload).forEach(body -> sizes.add(body.length + Integer.BYTES));
+            }
             queue.payloads.clear();
-            return bytes[0] <= maxBytes;
+            return sizes.totalBytes() <= maxMeasuredBytes;
         });
-        if (bytes[0] > maxBytes) {
-            skippedBytes += bytes[0];
-            return false;
+        if (sizes.totalBytes() > maxBytes) {
+            skippedBytes += sizes.totalBytes();
+            return sizes;
         }
         merge(List.of(file));
-        return true;
+        return null;
     }
 
     /** Copies the live messages of compacted files as a stream, ordered by queue and id. */
@@ -188,7 +203,7 @@ final class Compaction implements AutoCloseable {
                 open = null;
             }
             if (open == null) {
-                open = parts.compacted.newWriter(0);
+                open = parts.compacted.newWriter(0, keptFree);
                 writer = open;
             }
             open.add(payload);
@@ -207,6 +222,7 @@ final class Compaction implements AutoCloseable {
             parts.compacted.add(file);
             parts.messages.assign(file.segment);
             writer = null;
+            onPublished.accept(file.segment.capacity);
         }
     }
 
@@ -217,21 +233,25 @@ final class Compaction implements AutoCloseable {
         }
     }
 
-    /** Collects messages into records, up to a limit. The ids of each queue must ascend. */
+    /** Collects messages into records, up to a limit, and beyond it only their sizes. The ids of each queue must ascend. */
     private static final class Records {
         private final long maxBytes;
+        private final long maxMeasuredBytes;
         private final Map<Long, QueueRecords> byQueue = new TreeMap<>();
-        private long totalBytes;
-        private boolean overLimit;
+        private final BodySizes sizes = new BodySizes();
+        private boolean measured;
 
-        Records(long maxBytes) {
+        Records(long maxBytes, long maxMeasuredBytes) {
             this.maxBytes = maxBytes;
+            this.maxMeasuredBytes = maxMeasuredBytes;
         }
 
         void add(long uid, long id, byte[] body) {
-            byQueue.computeIfAbsent(uid, QueueRecords::new).add(id, body);
-            totalBytes += body.length + Integer.BYTES;
-            overLimit |= totalBytes > maxBytes;
+            sizes.add(body.length + Integer.BYTES);
+            if (sizes.totalBytes() <= maxBytes) {
+                byQueue.computeIfAbsent(uid, QueueRecords::new).add(id, body);
+            }
+            measured = sizes.totalBytes() > maxMeasuredBytes;
         }
     }
 

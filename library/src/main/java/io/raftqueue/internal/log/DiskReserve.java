@@ -38,7 +38,7 @@ final class DiskReserve {
         this.present = disk.list().contains(NAME);
     }
 
-    private long bytes() {
+    long bytes() {
         return segmentBytes + SegmentPreallocator.margin(segmentBytes);
     }
 

@@ -340,34 +340,39 @@ public final class MessageIndex {
         return found;
     }
 
-    /**
-     * Whether a new snapshot would let files be deleted: since the newest one, the head of a queue moved to another
-     * segment, or many messages in compacted files were removed.
-     */
-    boolean muchRemovedSinceSnapshot() {
-        long removed = 0;
-        long readable = 0;
+    /** Whether a new snapshot is likely to let files be deleted: since the newest one, the head of a queue has left a sealed file. */
+    boolean hasHeadLeftFile() {
         for (QueueBodies queue : queues.values()) {
-            long removedCount = queue.removedSinceSnapshot();
-            Segment previousHeadSegment = removedCount == 0 ? null : segmentOf(queue, queue.head() - removedCount);
-            if (previousHeadSegment != null
-                    && previousHeadSegment != segments.active()
-                    && previousHeadSegment != segmentOf(queue, queue.head())) {
+            Segment previous = sealedFileOfFirstRemoved(queue);
+            if (previous != null && previous != fileOf(queue, queue.head())) {
                 return true;
             }
-            if (previousHeadSegment == null) {
-                removed += removedCount;
-                readable += queue.readable();
-            }
         }
-        return removed > 0 && removed >= readable / 8;
+        return false;
     }
 
-    /** Returns the log segment of a message, or null if it is in none. */
-    private @Nullable Segment segmentOf(QueueBodies queue, long id) {
+    /** Returns the sealed files with the first message that each queue has removed since the newest snapshot. */
+    Set<Segment> filesWithRemovals() {
+        Set<Segment> found = new HashSet<>();
+        for (QueueBodies queue : queues.values()) {
+            Segment file = sealedFileOfFirstRemoved(queue);
+            if (file != null) {
+                found.add(file);
+            }
+        }
+        return found;
+    }
+
+    private @Nullable Segment sealedFileOfFirstRemoved(QueueBodies queue) {
+        long removed = queue.removedSinceSnapshot();
+        Segment file = removed == 0 ? null : fileOf(queue, queue.head() - removed);
+        return file == segments.active() ? null : file;
+    }
+
+    /** Returns the segment or compacted file of a message, or null if it is in none. */
+    private @Nullable Segment fileOf(QueueBodies queue, long id) {
         RunList.Location location = queue.locateUnstored(id);
-        Segment file = location == null ? files.get(queue.fileOf(id)) : segments.containing(location.entry());
-        return file == null || file.compacted ? null : file;
+        return location == null ? files.get(queue.fileOf(id)) : segments.containing(location.entry());
     }
 
     long memoryBytes() {

@@ -54,10 +54,6 @@ final class QueueBodies {
     @GuardedBy("this")
     private final Extents extents = new Extents();
 
-    /** The first id of the queue that this log ever held. */
-    @GuardedBy("this")
-    private long begin;
-
     @GuardedBy("this")
     private long head;
 
@@ -82,7 +78,6 @@ final class QueueBodies {
     QueueBodies(long uid, long floor, long head, long next, Account account) {
         this.uid = uid;
         this.account = account;
-        this.begin = head;
         this.head = head;
         this.next = next;
         this.floor = floor;
@@ -97,7 +92,6 @@ final class QueueBodies {
                     "message " + firstId + " of queue " + uid + " cannot follow message " + (next - 1));
         }
         if (next == 0) { // a new queue, whose first id need not be 1
-            begin = firstId;
             head = firstId;
             floor = firstId;
             pendingFloor = firstId;
@@ -163,10 +157,6 @@ final class QueueBodies {
 
     synchronized long removedSinceSnapshot() {
         return Math.max(0, head - headInSnapshot);
-    }
-
-    synchronized long readable() {
-        return Math.max(0, next - Math.max(floor, begin));
     }
 
     /** Called when a snapshot without this deleted queue is published. No restart needs its messages any more. */

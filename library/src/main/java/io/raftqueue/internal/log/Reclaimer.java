@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -18,13 +19,20 @@ import java.util.function.Predicate;
  * with few live messages are compacted first, and small compacted files are merged.
  *
  * <p>{@link Segment#liveMessages()} counts a file's live messages, but their size is known only after reading them.
- * Each file is therefore read once, and again when its live count has halved or its age has doubled.
+ * Each file is therefore read once, and again when so many were released that, by their {@link BodySizes}, the rest may be small enough.
  *
  * <p>All work holds {@link SnapshotStore#publishing}, which guards the fields that are not thread-safe.
  */
 final class Reclaimer {
     /** A file is compacted if its live messages fill at most a quarter of it. */
     private static final int COMPACTION_RATIO = 4;
+
+    /** The same while the disk is below the watermark and the reserve is gone. */
+    private static final int COMPACTION_RATIO_WHEN_EXHAUSTED = 2;
+
+    /** Limits how often a file is read while a few messages leave it in every run. */
+    private static final int RUNS_BETWEEN_EXAMINATIONS = 4;
+
     /** The number of similarly sized compacted files that are merged, to keep the file count low. */
     private static final int MERGE_FACTOR = 8;
 
@@ -47,7 +55,7 @@ final class Reclaimer {
     private static final long SPECULATIVE_BYTES = 8 << 20;
 
     /** The last examination of a file that had too many live messages to compact. */
-    private record Examination(long liveMessages, long firstRun, long nextRun) {}
+    private record Examination(long liveMessages, BodySizes sizes, long run) {}
 
     private final LogComponents parts;
     private final Set<OutgoingSnapshot> transfers = ConcurrentHashMap.newKeySet();
@@ -68,6 +76,8 @@ final class Reclaimer {
     private long settledBefore;
 
     private volatile boolean behind;
+
+    private final AtomicLong reclaimedBytes = new AtomicLong();
 
     /** A member may lack the entries from this index on. */
     private volatile long retainedFrom = Long.MAX_VALUE;
@@ -102,6 +112,11 @@ final class Reclaimer {
     /** Whether the last step left files to compact or to index. */
     boolean isBehind() {
         return behind;
+    }
+
+    /** See {@link SegmentedLog#reclaimedBytes}. */
+    long reclaimedBytes() {
+        return reclaimedBytes.get();
     }
 
     /** Takes another step, but releases no messages and deletes no segments, because their grace periods count runs. */
@@ -246,6 +261,7 @@ final class Reclaimer {
         for (CompactedFile file : parts.compacted.all()) {
             if (file.segment.liveMessages() == 0) {
                 parts.compacted.remove(file);
+                reclaimedBytes.addAndGet(file.segment.capacity);
             }
         }
     }
@@ -258,6 +274,7 @@ final class Reclaimer {
         for (Segment segment : segments) {
             parts.segments.remove(segment);
             segment.delete();
+            reclaimedBytes.addAndGet(segment.capacity);
         }
         parts.disk.sync();
         for (Segment segment : segments) {
@@ -267,28 +284,37 @@ final class Reclaimer {
 
     /** Returns whether it stopped at the limit of a step. */
     private boolean compact(List<Segment> candidates, long speculativeBytes) throws IOException {
-        try (Compaction copy = new Compaction(parts)) {
-            List<CompactedFile> copied = new ArrayList<>();
-            for (CompactedFile file : parts.compacted.all()) {
-                if (!isFullyLive(file.segment) && copy.work() < STEP_BYTES && isWorthExamining(file.segment)) {
-                    if (copy.copy(file, file.segment.end() / COMPACTION_RATIO)) {
-                        copied.add(file);
-                    } else {
-                        recordExamination(file.segment);
+        // Without the reserve, nothing else may be able to make room for the next snapshot.
+        boolean exhausted = !parts.reserve.isPresent() && freeSpace() <= 0;
+        int ratio = exhausted ? COMPACTION_RATIO_WHEN_EXHAUSTED : COMPACTION_RATIO;
+        long margin = SegmentPreallocator.margin(parts.options.segmentBytes());
+        long keptFree = exhausted ? margin / 4 : margin;
+        List<Segment> files = new ArrayList<>();
+        parts.compacted.all().stream()
+                .map(file -> file.segment)
+                .filter(file -> !isFullyLive(file))
+                .forEach(files::add);
+        files.addAll(candidates);
+        try (Compaction copy = new Compaction(parts, keptFree, bytes -> reclaimedBytes.addAndGet(-bytes))) {
+            Set<Segment> copied = new HashSet<>();
+            long room = parts.disk.usableBytes() - keptFree;
+            for (Segment file : files) {
+                long maxBytes = Math.min((file.compacted ? file.end() : file.capacity) / ratio, room);
+                if (copy.work() < (isFullyLive(file) ? speculativeBytes : STEP_BYTES)
+                        && isWorthExamining(file, maxBytes)
+                        && examine(file, maxBytes, copy)) {
+                    copied.add(file);
+                    room = parts.disk.usableBytes() - keptFree;
+                    if (room < parts.options.segmentBytes()) {
+                        copy.publish(); // a full disk would discard the earlier copies with the next one
                     }
                 }
             }
-            for (Segment segment : candidates) {
-                long limit = isFullyLive(segment) ? speculativeBytes : STEP_BYTES;
-                if (segment.liveMessages() > 0
-                        && copy.work() < limit
-                        && isWorthExamining(segment)
-                        && !copy.copy(segment, segment.capacity / COMPACTION_RATIO)) {
-                    recordExamination(segment);
-                }
-            }
             if (copy.work() < STEP_BYTES) {
-                copy.merge(mergeCandidates(copied));
+                List<CompactedFile> similar = mergeCandidates(copied);
+                if (similar.stream().mapToLong(file -> file.segment.capacity).sum() <= room / 2) {
+                    copy.merge(similar);
+                }
             }
             copy.publish();
             return copy.work() >= STEP_BYTES;
@@ -299,22 +325,34 @@ final class Reclaimer {
         return file.liveMessages() == file.messages();
     }
 
-    private boolean isWorthExamining(Segment segment) {
-        long liveMessages = segment.liveMessages();
-        Examination last = examined.get(segment);
-        return last == null
-                || liveMessages <= last.liveMessages() / 2
-                || (liveMessages < last.liveMessages() && run >= last.nextRun());
+    /** Whether the file has live messages, which may take no more than {@code maxBytes}. */
+    private boolean isWorthExamining(Segment file, long maxBytes) {
+        long live = file.liveMessages();
+        Examination last = examined.get(file);
+        return live > 0
+                && live * Integer.BYTES
+                        <= maxBytes // subscribers share slots, so the locations alone could fill the heap
+                && (last == null
+                        || (last.sizes().bytesWithout(last.liveMessages() - live) <= maxBytes
+                                && (live <= last.liveMessages() / 2 || run - last.run() >= RUNS_BETWEEN_EXAMINATIONS)));
     }
 
-    private void recordExamination(Segment segment) {
-        Examination last = examined.get(segment);
-        long first = last == null ? run : last.firstRun();
-        examined.put(segment, new Examination(segment.liveMessages(), first, 2 * run - first + 1));
+    /** Copies the file's live messages if they take at most {@code maxBytes}, and returns whether it did. */
+    private boolean examine(Segment file, long maxBytes, Compaction copy) throws IOException {
+        // What is measured beyond the limit postpones the next examination. Most untouched files never get another.
+        long maxMeasuredBytes = isFullyLive(file) ? maxBytes : 2 * maxBytes;
+        CompactedFile compacted = parts.compacted.of(file);
+        BodySizes sizes = compacted == null
+                ? copy.copy(file, maxBytes, maxMeasuredBytes)
+                : copy.copy(compacted, maxBytes, maxMeasuredBytes);
+        if (sizes != null) {
+            examined.put(file, new Examination(file.liveMessages(), sizes, run));
+        }
+        return sizes == null;
     }
 
     /** Returns compacted files of similar size if there are enough to merge, otherwise an empty list. */
-    private List<CompactedFile> mergeCandidates(List<CompactedFile> excluded) {
+    private List<CompactedFile> mergeCandidates(Set<Segment> excluded) {
         for (long size = MIN_MERGE_BYTES; size <= MAX_MERGE_BYTES; size *= MERGE_FACTOR) {
             long maxSize = size;
             List<CompactedFile> small = mergeCandidates(excluded, file -> file.end() <= maxSize);
@@ -330,9 +368,9 @@ final class Reclaimer {
     }
 
     /** Returns the oldest similar files that fit into one, provided that there are enough similar ones. */
-    private List<CompactedFile> mergeCandidates(List<CompactedFile> excluded, Predicate<Segment> similar) {
+    private List<CompactedFile> mergeCandidates(Set<Segment> excluded, Predicate<Segment> similar) {
         List<CompactedFile> files = parts.compacted.all().stream()
-                .filter(file -> similar.test(file.segment) && !excluded.contains(file))
+                .filter(file -> similar.test(file.segment) && !excluded.contains(file.segment))
                 .limit(MAX_MERGED_FILES)
                 .toList();
         if (files.size() < MERGE_FACTOR) {

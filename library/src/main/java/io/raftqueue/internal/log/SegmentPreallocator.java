@@ -109,7 +109,7 @@ final class SegmentPreallocator {
         long capacity = needed > nextBytes ? Math.max(segmentBytes, needed) : nextBytes;
         while (true) {
             try {
-                Segment segment = write(capacity);
+                Segment segment = write(capacity, margin(segmentBytes));
                 nextBytes = Math.min(segmentBytes, capacity * 2);
                 lowOnSpace &= capacity < segmentBytes;
                 return segment;
@@ -139,7 +139,24 @@ final class SegmentPreallocator {
         if (segment != null) {
             return segment;
         }
-        return mayUseReserve(needed) ? createWithReserve(needed) : createNext(needed);
+        if (!mayUseReserve(needed)) {
+            return createNext(needed);
+        }
+        try {
+            return createWithReserve(needed);
+        } catch (DiskFullException full) {
+            return write(Math.max(needed, MIN_SEGMENT_BYTES), lastMargin());
+        }
+    }
+
+    /**
+     * Returns the free space that small entries must leave once the reserve is gone. It is less than the {@link #margin}, because
+     * a snapshot frees nothing before a take or a purge has been written. But a snapshot that fits now must still fit then.
+     */
+    private long lastMargin() throws IOException {
+        long margin = margin(segmentBytes);
+        long snapshot = parts.snapshots.newestBytes();
+        return snapshot > parts.disk.usableBytes() ? margin / 2 : Math.max(margin / 2, Math.min(margin, snapshot));
     }
 
     @GuardedBy("this")
@@ -161,9 +178,11 @@ final class SegmentPreallocator {
         }
         preallocateAsync();
         try {
-            boolean small = mayUseReserve(bytes);
-            long segments = small ? 2 * Math.max(MIN_SEGMENT_BYTES, bytes) : bytes + 2L * segmentBytes;
-            return parts.disk.usableBytes() >= segments + margin(segmentBytes) || (small && parts.reserve.isPresent());
+            if (!mayUseReserve(bytes)) {
+                return parts.disk.usableBytes() >= bytes + 2L * segmentBytes + margin(segmentBytes);
+            }
+            return parts.reserve.isPresent()
+                    || parts.disk.usableBytes() >= 2 * Math.max(MIN_SEGMENT_BYTES, bytes) + lastMargin();
         } catch (IOException e) {
             throw parts.gate.fail("checking the free space", e);
         }
@@ -179,7 +198,11 @@ final class SegmentPreallocator {
      * space. A large entry is a send, and can be rejected.
      */
     private boolean mayUseReserve(long bytes) {
-        return bytes <= Math.max(2 * MIN_SEGMENT_BYTES, segmentBytes / 8);
+        return bytes <= maxSmallEntryBytes();
+    }
+
+    long maxSmallEntryBytes() {
+        return Math.max(2 * MIN_SEGMENT_BYTES, segmentBytes / 8);
     }
 
     /** Returns an unused segment to the pool. Release the newest first. */
@@ -224,11 +247,11 @@ final class SegmentPreallocator {
     }
 
     @GuardedBy("this")
-    private Segment write(long capacity) throws IOException {
+    private Segment write(long capacity, long keptFree) throws IOException {
         if (closed) {
             throw new IOException("the log is closed");
         }
-        requireFreeSpace(parts.disk, capacity + margin(segmentBytes));
+        requireFreeSpace(parts.disk, capacity + keptFree);
         long sequence = nextSequence;
         String name = SegmentHeader.fileName(sequence);
         boolean holes = load.isHeavy()

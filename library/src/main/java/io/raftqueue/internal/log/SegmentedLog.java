@@ -337,8 +337,20 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         boolean needed = parts.preallocation.lowOnSpace()
                 && segments.length > 1
                 && segments[segments.length - 2].lastIndex() >= snapshotIndex();
-        return needed
-                || (segments.length + parts.compacted.all().size() > 1 && parts.messages.muchRemovedSinceSnapshot());
+        return needed || (segments.length + parts.compacted.all().size() > 1 && parts.messages.hasHeadLeftFile());
+    }
+
+    /**
+     * Returns the size of the sealed files that a snapshot might free even if {@link #snapshotWouldFreeSpace} is false. They have
+     * entries after the newest snapshot, or messages that were removed since, whose size only compaction finds out.
+     */
+    public long bytesAwaitingSnapshot() {
+        Set<Segment> files = parts.messages.filesWithRemovals();
+        Segment[] segments = parts.segments.all();
+        for (int i = segments.length - 2; i >= 0 && !segments[i].isSummarized(); i--) {
+            files.add(segments[i]);
+        }
+        return files.stream().mapToLong(file -> file.capacity).sum();
     }
 
     /**
@@ -487,6 +499,38 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Returns the space of the next segment while it is not preallocated yet. */
     public long missingSpareBytes() {
         return Math.max(0, parts.options.segmentBytes() - parts.preallocation.bytes());
+    }
+
+    /** Returns the size up to which an entry is appended even on a nearly full disk. A larger one would hold up all that follow it. */
+    public long maxSmallEntryBytes() {
+        return parts.preallocation.maxSmallEntryBytes();
+    }
+
+    /** Returns the space that the active segment has allocated and not used yet. Thread-safe. */
+    public long unusedActiveBytes() {
+        Segment active = parts.segments.active();
+        return active.hasHoles ? 0 : active.remaining();
+    }
+
+    /**
+     * Returns how many bytes of entries maintenance may append without taking the space that draining needs: the reserve, the next
+     * snapshot and half of the watermark. It is negative if that space is incomplete. Thread-safe.
+     */
+    public long spaceForMaintenance() {
+        try {
+            long forDraining = (parts.reserve.isPresent() ? 0 : parts.reserve.bytes())
+                    + SegmentPreallocator.margin(parts.options.segmentBytes())
+                    + parts.snapshots.newestBytes()
+                    + parts.options.watermarkOf(parts.disk.totalBytes()) / 2;
+            return unusedActiveBytes() + parts.preallocation.bytes() + parts.disk.usableBytes() - forDraining;
+        } catch (IOException e) {
+            throw gate.fail("checking the free space", e);
+        }
+    }
+
+    /** Returns the bytes of the files that {@link #reclaim()} has deleted so far, minus those that it has written. Thread-safe. */
+    public long reclaimedBytes() {
+        return reclaimer.reclaimedBytes();
     }
 
     public long sizeInBytes() {

@@ -83,6 +83,12 @@ final class SnapshotStore {
         return (state > segment ? state : 0) + (runs > segment / 2 ? runs : 0);
     }
 
+    /** Returns the approximate size of the newest snapshot's file. */
+    long newestBytes() {
+        SnapshotFile file = newest;
+        return (long) file.snapshot().state().size() + file.runs().size();
+    }
+
     /** Keeps the file of a snapshot until {@link #release}. Returns false if it is already gone. */
     synchronized boolean retain(long index) {
         if (!isNeeded(index)) {

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * Chooses the bodies that the leader rewrites so that the log can delete the released ones behind them. Not replicated:
  * only the resulting command is. It starts at the head of a body queue, so its cost does not grow with the backlog.
  *
- * <p>Rewriting must free at least about as much as it writes. A queue therefore qualifies only if its released bodies are
+ * <p>Rewriting must release at least about as much as it writes, or a given multiple of that. A queue therefore qualifies only if its released bodies are
  * as large as those of its tracked messages, and its untracked messages are rewritten only if they are covered too.
  * Subscribers each rewrite a body that they share, and free its neighbors only together: see {@link #sharers}. But
  * backups and compaction copy those neighbors for each subscriber, so the garbage that is tolerated counts every copy.
@@ -20,18 +20,18 @@ import java.util.TreeMap;
 final class Cleaning {
     private Cleaning() {}
 
-    /** See {@link QueueState#findPinningBodies}. */
-    static List<PinningBodies> choose(Queues queues, long minDeadBytes, int limit) {
+    /** See {@link QueueState#findPinningBodies(long, long, int)}. */
+    static List<PinningBodies> choose(Queues queues, long minDeadBytes, long minGain, int limit) {
         List<QueueData> qualified = new ArrayList<>();
         long deadBytes = 0;
         Map<String, Long> sharers = sharers(queues);
         for (QueueData queue : queues.all()) {
-            long dead = reclaimableBytes(queue, sharers, sharers);
+            long dead = reclaimableBytes(queue, minGain, sharers, sharers);
             if (dead > 0
-                    && dead >= queue.tracked.logBytes() + outcomeBytes(queue, sharers)
-                    && !oldest(queue, sharers, 1).isEmpty()) {
+                    && dead / minGain >= queue.tracked.logBytes() + outcomeBytes(queue, sharers)
+                    && !oldest(queue, minGain, sharers, 1).isEmpty()) {
                 qualified.add(queue);
-                deadBytes += reclaimableBytes(queue, sharers, Map.of());
+                deadBytes += reclaimableBytes(queue, minGain, sharers, Map.of());
             }
         }
         if (deadBytes < minDeadBytes) {
@@ -42,10 +42,10 @@ final class Cleaning {
         int left = limit;
         for (int i = 0; i < qualified.size() && left > 0 && deadBytes >= minDeadBytes; i++) {
             QueueData queue = qualified.get(i);
-            List<StoredMessage> bodies = oldest(queue, sharers, left);
+            List<StoredMessage> bodies = oldest(queue, minGain, sharers, left);
             chosen.add(new PinningBodies(queue.name(), queue.uid(), bodies));
             left -= bodies.size();
-            deadBytes -= reclaimableBytes(queue, sharers, Map.of());
+            deadBytes -= reclaimableBytes(queue, minGain, sharers, Map.of());
         }
         return chosen;
     }
@@ -96,13 +96,14 @@ final class Cleaning {
     }
 
     /** @param divisors the sharers for the bytes in the log, or none for the bytes in a backup */
-    private static long reclaimableBytes(QueueData queue, Map<String, Long> sharers, Map<String, Long> divisors) {
+    private static long reclaimableBytes(
+            QueueData queue, long minGain, Map<String, Long> sharers, Map<String, Long> divisors) {
         MessageBodies bodies = queue.bodies;
         if (bodies.deadBytes() == 0 || queue.isReleasingPurged()) {
             return 0;
         }
         StoredMessage head = bodies.locate(queue.range().firstId());
-        if (coversRange(queue, sharers) || queue.range().isEmpty() || head.bodyQueue() != queue.uid()) {
+        if (coversRange(queue, minGain, sharers) || queue.range().isEmpty() || head.bodyQueue() != queue.uid()) {
             return deadBytes(queue, divisors);
         }
         // The range stays, and so does everything after its head.
@@ -110,18 +111,18 @@ final class Cleaning {
                 + share(bodies.primary.deadBytesBelow(head.body(), queue.tracked.size()), queue, divisors);
     }
 
-    private static boolean coversRange(QueueData queue, Map<String, Long> sharers) {
-        return deadBytes(queue, sharers) >= liveBytes(queue);
+    private static boolean coversRange(QueueData queue, long minGain, Map<String, Long> sharers) {
+        return deadBytes(queue, sharers) / minGain >= liveBytes(queue);
     }
 
     /** Returns the oldest live bodies of the body queue with the most dead bytes, up to one that must stay. */
-    private static List<StoredMessage> oldest(QueueData queue, Map<String, Long> sharers, int limit) {
+    private static List<StoredMessage> oldest(QueueData queue, long minGain, Map<String, Long> sharers, int limit) {
         BodyQueue primary = queue.bodies.primary;
         BodyQueue secondary = queue.bodies.secondary.bodies();
         List<StoredMessage> found = cleansPrimary(queue, sharers)
                 ? primaryBodies(queue, primary.oldestPinning(limit))
                 : secondaryBodies(queue, secondary.oldestPinning(limit));
-        return coversRange(queue, sharers)
+        return coversRange(queue, minGain, sharers)
                 ? found
                 : found.stream()
                         .takeWhile(body -> !queue.range().has(body.id()))

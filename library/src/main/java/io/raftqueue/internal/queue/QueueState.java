@@ -463,7 +463,12 @@ public final class QueueState {
      * {@code deadBytes}: see {@link Cleaning}.
      */
     public List<PinningBodies> findPinningBodies(long deadBytes, int limit) {
-        return Cleaning.choose(queues, deadBytes, limit);
+        return findPinningBodies(deadBytes, 1, limit);
+    }
+
+    /** Like {@link #findPinningBodies(long, int)}, for rewrites that release at least {@code minGain} times what they write. */
+    public List<PinningBodies> findPinningBodies(long deadBytes, long minGain, int limit) {
+        return Cleaning.choose(queues, deadBytes, minGain, limit);
     }
 
     /**

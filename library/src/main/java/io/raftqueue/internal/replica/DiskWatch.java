@@ -21,6 +21,7 @@ final class DiskWatch {
     private final Executor background;
     private volatile DiskStats stats;
     private volatile long missingSpareBytes;
+    private volatile long spaceForMaintenance;
     private volatile boolean checking;
     private final AtomicLong checks = new AtomicLong();
     private long checkedAt;
@@ -42,6 +43,7 @@ final class DiskWatch {
             background.execute(() -> {
                 try {
                     missingSpareBytes = log.missingSpareBytes();
+                    spaceForMaintenance = log.spaceForMaintenance();
                     stats = log.disk();
                     checks.incrementAndGet();
                     log.checkFiles();
@@ -89,6 +91,11 @@ final class DiskWatch {
     /** Returns what the log was about to allocate when {@link #stats} was measured. */
     long missingSpareBytes() {
         return missingSpareBytes;
+    }
+
+    /** Returns {@link SegmentedLog#spaceForMaintenance} as of the last check. */
+    long spaceForMaintenance() {
+        return spaceForMaintenance;
     }
 
     boolean isChecking() {

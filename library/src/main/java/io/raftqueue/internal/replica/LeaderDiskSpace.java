@@ -3,6 +3,8 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.Membership;
+import io.raftqueue.internal.replica.capacity.DiskCapacity;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,16 +20,23 @@ final class LeaderDiskSpace {
     private final Consensus consensus;
     private final Membership membership;
     private final DiskWatch disk;
+    private final DiskCapacity capacity;
     private final ForwardedBatches forwarded;
     private boolean outOfSpace;
     private long since;
 
     LeaderDiskSpace(
-            SegmentedLog log, Consensus consensus, Membership membership, DiskWatch disk, ForwardedBatches forwarded) {
+            SegmentedLog log,
+            Consensus consensus,
+            Membership membership,
+            DiskWatch disk,
+            DiskCapacity capacity,
+            ForwardedBatches forwarded) {
         this.log = log;
         this.consensus = consensus;
         this.membership = membership;
         this.disk = disk;
+        this.capacity = capacity;
         this.forwarded = forwarded;
     }
 
@@ -46,8 +55,15 @@ final class LeaderDiskSpace {
 
     /** Whether the leader and a majority have the disk space that a send would need. */
     boolean mayWriteBodies(long now) {
-        return !disk.stats().belowWatermark()
+        return aboveWatermark() > 0
+                && !disk.stats().belowWatermark()
                 && !membership.health().storageFull(consensus.configuration(), consensus.leader(), now);
+    }
+
+    /** Returns the bytes that the leader and a majority have above their watermarks, after what was stored since they were measured. */
+    long aboveWatermark() {
+        UUID leader = consensus.leader();
+        return leader == null ? 0 : capacity.spaceWith(leader);
     }
 
     private boolean isOutOfSpace() {

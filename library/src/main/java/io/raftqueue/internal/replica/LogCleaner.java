@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Makes the leader rewrite old messages that prevent the log from deleting many settled ones, because the log frees the
  * bodies of a queue only in order. It continues for as long as there is enough garbage: half of the time, or all of it
- * when the disk is nearly full. Owned by the Raft thread.
+ * when the disk is nearly full, as far as the {@link RewriteBudget} allows. Owned by the Raft thread.
  */
 final class LogCleaner {
     /** The interval between searches that find nothing. */
@@ -32,6 +32,7 @@ final class LogCleaner {
     private final SegmentedLog log;
     private final CurrentState state;
     private final DiskWatch disk;
+    private final RewriteBudget budget;
     private final OwnCommand rewriting;
 
     /** When the latest search was made or the latest rewrite ended. */
@@ -40,10 +41,11 @@ final class LogCleaner {
     private long pauseNanos = IDLE_NANOS;
     private boolean running;
 
-    LogCleaner(SegmentedLog log, CurrentState state, DiskWatch disk, OwnCommand rewriting) {
+    LogCleaner(SegmentedLog log, CurrentState state, DiskWatch disk, RewriteBudget budget, OwnCommand rewriting) {
         this.log = log;
         this.state = state;
         this.disk = disk;
+        this.budget = budget;
         this.rewriting = rewriting;
     }
 
@@ -55,6 +57,9 @@ final class LogCleaner {
         boolean nearlyFull = disk.stats().belowWatermark();
         if (running) {
             running = false;
+            if (rewriting.hasFailed()) {
+                budget.refund();
+            }
             pauseNanos = rewriting.hasFailed() ? IDLE_NANOS : nearlyFull ? 0 : Math.min(IDLE_NANOS, now - since);
             since = now;
         }
@@ -64,18 +69,21 @@ final class LogCleaner {
         since = now;
         pauseNanos = IDLE_NANOS;
         long limit = nearlyFull ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
-        List<PinningBodies> old =
-                state.get().findPinningBodies(Math.min(limit, log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
+        long available = budget.available();
+        long minGain = available > 0 ? 1 : budget.gainOfCheapRewrite();
+        long maxBytes = available > 0 ? Math.min(available, MAX_REWRITE_BYTES) : MAX_REWRITE_BYTES;
+        List<PinningBodies> old = state.get()
+                .findPinningBodies(Math.min(limit, log.options().segmentBytes()), minGain, MAX_REWRITE_MESSAGES);
         if (!old.isEmpty()) {
             running = true;
-            rewriting.prepareAndSubmitAll(() -> read(old));
+            rewriting.prepareAndSubmitAll(() -> read(old, maxBytes));
         }
     }
 
-    private List<Command> read(List<PinningBodies> queues) {
+    private List<Command> read(List<PinningBodies> queues, long maxBytes) {
         List<Command> commands = new ArrayList<>();
         long bytes = 0;
-        for (int i = 0; i < queues.size() && bytes < MAX_REWRITE_BYTES; i++) {
+        for (int i = 0; i < queues.size() && bytes < maxBytes; i++) {
             PinningBodies old = queues.get(i);
             List<Rewritten> rewritten = new ArrayList<>();
             for (StoredMessage message : old.bodies()) {
@@ -85,7 +93,7 @@ final class LogCleaner {
                             message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
                     bytes += body.length;
                 }
-                if (bytes >= MAX_REWRITE_BYTES) {
+                if (bytes >= maxBytes) {
                     break;
                 }
             }
@@ -93,6 +101,7 @@ final class LogCleaner {
                 commands.add(new Rewrite(old.queue(), old.queueUid(), rewritten));
             }
         }
+        budget.spend(bytes);
         return commands;
     }
 }

@@ -120,7 +120,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
         this.transfers = new SnapshotTransfers(env, consensus, membership, this::onSnapshotInstalled, epoch << 16);
         this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
-        this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, forwarded);
+        this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, capacity.disk, forwarded);
         this.clockSteps = new ClockSteps(env.self().name(), consensus, state, wallClock, newOwnCommand());
         this.outcomeLimit = new OutcomeLimit(self, state, heap, session, newOwnCommand());
         this.maintenance = new LeaderMaintenance(
@@ -129,7 +129,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 newOwnCommand(),
                 heap,
                 newOwnCommand(),
-                new LogCleaner(log, state, disk, newOwnCommand()),
+                new LogCleaner(log, state, disk, new RewriteBudget(log, disk, diskSpace), newOwnCommand()),
                 new DeadLetterMover(log, state, diskSpace, capacity, newOwnCommand()),
                 new RedriveDriver(log, state, heap, diskSpace, wallClock, newOwnCommand()));
         this.reads = new LinearizableReads(

@@ -41,6 +41,9 @@ final class SnapshotSchedule {
     /** Limits the snapshots that only free the space of drained queues to 2 MB a second, unless space is scarce. */
     private static final long REST_NANOS_PER_BYTE = 500;
 
+    /** The least interval before a snapshot that may free nothing. With the runs that follow, a file is freed within a minute. */
+    private static final long SPECULATIVE_NANOS = TimeUnit.SECONDS.toNanos(20);
+
     private static final long RECLAIM_NANOS = TimeUnit.SECONDS.toNanos(3);
     /** The interval when disk space is scarce. */
     private static final long RECLAIM_SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -87,6 +90,7 @@ final class SnapshotSchedule {
         this.lagging = lagging;
         this.sampledTime = sampledTime;
         this.lastIndex = log.snapshotIndex();
+        this.publishedAt = env.nanoTime().getAsLong();
     }
 
     /** Called after entries of {@code addedBytes} were applied. */
@@ -184,12 +188,18 @@ final class SnapshotSchedule {
             reclaim(now);
         }
         boolean rested = scarce || now - publishedAt >= log.snapshotStateBytes() * REST_NANOS_PER_BYTE;
-        if (publishing == 0 && rested && log.snapshotWouldFreeSpace()) {
+        if (publishing == 0 && rested && (log.snapshotWouldFreeSpace() || mayFreeSpace(now))) {
             var unused = publish(false); // frees the space of a drained queue, though little was written
         }
         if (!soon && now - reclaimedAt >= RECLAIM_NANOS) {
             reclaim(now);
         }
+    }
+
+    /** A few removed messages may have been most of their files. A snapshot finds that out, if it is small beside those files. */
+    private boolean mayFreeSpace(long now) {
+        return now - publishedAt >= SPECULATIVE_NANOS
+                && log.bytesAwaitingSnapshot() > log.snapshotStateBytes() * MIN_GAIN;
     }
 
     /** Fails the snapshot that callers are waiting for, because the node is closing. */

@@ -266,4 +266,100 @@ class FullDiskTest {
             }
         }
     }
+
+    /** Up to 0.6.0, rewrites could use up the reserve and all other space except the margin for snapshots. */
+    @Test
+    void aDiskWithNothingButTheMarginIsDrained() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(12 << 20);
+        LogQueueModel model = fillWithoutReserve(disk);
+
+        for (int take = 0; take < 2_000; take++) { // more than the last segment holds
+            assertThat(model.log.hasSpaceFor(100)).isTrue();
+            model.take(1 + take % 2, 1);
+        }
+        model.snapshot();
+        for (int i = 0; i < 3; i++) {
+            model.log.reclaim();
+        }
+
+        assertThat(disk.usableBytes()).isGreaterThan(4 << 20);
+    }
+
+    /** A third of each segment is needed. If the snapshot is larger than the free space, only compaction can make room for it. */
+    @Test
+    void aDiskWithoutAReserveCompactsSegmentsThatAreHalfGarbage() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
+        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        while (model.log.sizeInBytes() < 1 << 20) {
+            model.send(model.applied % 3 == 0 ? 2 : 1, 1, 1_000);
+        }
+        model.take(1, 1_000);
+        model.snapshot();
+        disk.put("foreign", new byte[(int) disk.usableBytes() - 60_000]);
+
+        reclaim(model, 20);
+
+        assertThat(disk.list()).contains(DiskReserve.NAME);
+        model.checkBodies("compacted");
+    }
+
+    /** There is space for the live messages of one segment, but not for those of all. */
+    @Test
+    void compactionKeepsWhatItHasCopiedWhenSpaceRunsOut() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(4 << 20);
+        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        model.log.reclaim();
+        while (model.log.sizeInBytes() < 3 << 20) {
+            model.send(model.applied % 5 == 0 ? 2 : 1, 1, 1_000);
+        }
+        model.take(1, 10_000);
+        model.snapshot();
+        disk.put("foreign", new byte[(int) disk.usableBytes() - 100_000]);
+
+        reclaim(model, 20);
+
+        assertThat(model.log.sizeInBytes()).isLessThan(1 << 20);
+        model.checkBodies("compacted");
+    }
+
+    /** Few of the messages leave, long after their segments were found too full to compact. */
+    @Test
+    void anOldSegmentIsCompactedSoonAfterItsLargeMessagesAreTaken() {
+        LogQueueModel model =
+                new LogQueueModel(LogFixture.open(new SimulatedDisk(), OPTIONS, LogQueueModel.BODIES).log);
+        for (int i = 0; i < 50; i++) {
+            model.send(1, 1, 10_000);
+            model.send(2, 9, 20);
+            model.send(3, 1, 20);
+        }
+        model.snapshot();
+        reclaim(model, 200);
+        model.take(3, 50);
+        model.snapshot();
+        reclaim(model, 5);
+
+        model.take(1, 50);
+        model.snapshot();
+        reclaim(model, 10);
+
+        assertThat(model.log.sizeInBytes()).isLessThan(3L * OPTIONS.segmentBytes());
+        model.checkBodies("compacted");
+    }
+
+    private static void reclaim(LogQueueModel model, int runs) {
+        for (int run = 0; run < runs; run++) {
+            model.log.reclaim();
+        }
+    }
+
+    /** Sends two messages to queue 1 for each to queue 2, until the log has no space for the smallest entry. */
+    private static LogQueueModel fillWithoutReserve(SimulatedDisk disk) {
+        LogOptions options = LogFixture.SMALL.withSegmentBytes(4 << 20).withWatermark(1 << 20, 0.9);
+        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, options, LogQueueModel.BODIES).log);
+        long margin = SegmentPreallocator.margin(options.segmentBytes());
+        while (disk.usableBytes() >= margin + (64 << 10) || model.log.sizeInBytes() < model.log.diskBytes()) {
+            model.send(model.applied % 3 == 0 ? 2 : 1, 1, 20_000);
+        }
+        return model;
+    }
 }

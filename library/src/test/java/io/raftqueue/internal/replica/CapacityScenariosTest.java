@@ -570,7 +570,7 @@ class CapacityScenariosTest {
     }
 
     /** The call is not charged to the heap's budget, of which a few thousand messages in flight would take all. */
-    private static CompletableFuture<Result> submit(SimulatedMember member, Command command) {
+    static CompletableFuture<Result> submit(SimulatedMember member, Command command) {
         ReplicaCore core = member.core;
         var call = new ClientSession.Submission(
                 command,

@@ -203,6 +203,11 @@ public final class DiskCapacity {
         shares.onMeasured();
     }
 
+    /** Returns the space above the watermark that both this leader and a majority of the voters have. */
+    public long spaceWith(UUID leader) {
+        return Math.min(remaining, spaceOf(leader));
+    }
+
     /** Returns the bytes of all queues, but no more than the log has, because subscribers share messages. Thread-safe. */
     public long used() {
         return Math.min(usages.diskBytes(), logBytes);
