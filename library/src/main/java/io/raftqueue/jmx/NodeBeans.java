@@ -25,6 +25,10 @@ import org.slf4j.LoggerFactory;
  * The MXBeans of one node and its queues: {@code io.raftqueue:type=Node,node=node01} and
  * {@code io.raftqueue:type=Queue,node=node01,name=orders}. They follow the creation and deletion of queues until the
  * node is closed.
+ *
+ * <p>Reading an attribute never blocks, and an unknown value is -1 or NaN. A rejected operation throws a {@code java.lang}
+ * exception, so clients do not need the RaftQueue jar. If two nodes in one JVM have the same name, the second gets
+ * {@code ,instance=2}. The layout of the tables that operations return may change.
  */
 public final class NodeBeans implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBeans.class);

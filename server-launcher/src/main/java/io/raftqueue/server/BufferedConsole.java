@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * blocks no other thread. Output beyond the buffer is dropped and counted. It works below the logging framework, so that
  * it also covers an operator's own logging configuration and the JDK's messages. Both streams share one queue, which
  * keeps their order. Thread-safe.
+ *
+ * <p>The buffer holds 1 MiB.
  */
 final class BufferedConsole {
     static final int MAX_BYTES = 1 << 20;

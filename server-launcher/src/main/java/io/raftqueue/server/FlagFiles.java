@@ -15,6 +15,12 @@ import java.util.function.Consumer;
 /**
  * Replaces each {@code @FILE} among a node's arguments with the flags in that file. This happens once, before parsing,
  * because the arguments are parsed more than once and the file may be a pipe.
+ *
+ * <p>Flag, access, token and context files may be UTF-8 or UTF-16, with any line ends. Their size limit is 1 MiB, and 16 MiB
+ * for an access file.
+ *
+ * <p>Within quotes, a backslash escapes only the quote and itself. An unquoted {@code #} within a value is part of it, with a
+ * warning. The node refuses to start if only the text before the {@code #} is an existing path.
  */
 final class FlagFiles {
     private final Consumer<String> warnings;

@@ -21,6 +21,9 @@ import java.util.Set;
 /**
  * Reads and updates {@code access.txt}, which grants roles to clients. It has one line per client, {@code NAME
  * sha256:HEX ROLES [QUEUES] [rate=100/s]}, and lines such as {@code node04 refused}; {@code #} starts a comment.
+ *
+ * <p>A word after the roles is a queue pattern, so write {@code receive,receive} for a queue that has the name of a role. The
+ * name before {@code refused} ignores case, unless a client has exactly that name.
  */
 public final class AccessFile {
     private static final int MAX_BYTES = 16 << 20;

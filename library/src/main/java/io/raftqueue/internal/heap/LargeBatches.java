@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Limits the large batches in this JVM, from when they are collected until they are applied. Each exists in two copies
  * at times and bypasses the limits of the buffers, so the budget alone would admit too many. A batch that is alone is
  * admitted unless it {@linkplain #isTooLarge is too large} for a node. Thread-safe.
+ *
+ * <p>{@code sendAll} waits up to its timeout for its turn. Asynchronous sends fail with {@code OverloadedException} instead,
+ * and HTTP responds with 429.
  */
 public final class LargeBatches {
     /** A batch is large if it exceeds this fraction of the heap. */

@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
 /**
  * The W3C trace context of a request, for its messages that have none of their own. Proxies and agents add these
  * headers without the sender's knowledge, so what is invalid or does not fit is left out, and never fails the request.
+ *
+ * <p>Trace headers are left out, starting with {@code baggage}, where they would exceed a message's limit on headers or add
+ * over 1 MiB to a batch.
  */
 public final class RequestTrace {
     /** That of a request without a trace. */

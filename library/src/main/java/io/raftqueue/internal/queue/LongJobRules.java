@@ -11,6 +11,9 @@ import java.util.List;
 /**
  * The rules for progress and for cancelling by id. A cancelled lease has the mark of a purged one, so {@link DeliveryRules}
  * removes its message however the lease ends.
+ *
+ * <p>The group of a cancelled message waits until its lease ends, and a worker that learns of the cancellation releases the
+ * other messages of its batch. A purge alone lets running jobs finish.
  */
 final class LongJobRules {
 

@@ -9,6 +9,9 @@ import java.util.UUID;
 /**
  * Finds the newest message of one queue by its idempotency key, while the message or its outcome is there. Unlike
  * {@link IdempotencyKeys}, it plays no part in sends, so it may forget a key at any time.
+ *
+ * <p>A key takes three rows. A forgotten key, or one that was sent before {@code keepOutcomes} was set, is found only within
+ * the deduplication window. A redrive takes no key from another message.
  */
 final class OutcomeKeys {
     /** What a key counts towards the {@link OutcomeBudget}. */

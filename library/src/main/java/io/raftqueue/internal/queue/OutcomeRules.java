@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Looks up outcomes, and records those that have details: results, and the successors of dead letters. {@link QueueData}
  * records the others, wherever it removes a message. An outcome is never derived from the absence of a message.
+ *
+ * <p>The acks of {@code queue receive} and {@code queue move} record their messages as taken instead of done.
  */
 final class OutcomeRules {
     private OutcomeRules() {}

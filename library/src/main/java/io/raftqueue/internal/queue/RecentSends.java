@@ -8,6 +8,9 @@ import java.util.UUID;
 /**
  * Recognizes sends that a client library repeats by itself, by their {@link SendingCommand.SendMode#retryId}. Unlike
  * {@link IdempotencyKeys}, which the sender chose, these never cause a rejection: at capacity the oldest is forgotten.
+ *
+ * <p>At most 250,000 requests are remembered, in about 25 MB of heap. Fewer are while the state exceeds 11/16 of the smallest
+ * heap.
  */
 public final class RecentSends {
     public static final long WINDOW_MILLIS = 600_000;

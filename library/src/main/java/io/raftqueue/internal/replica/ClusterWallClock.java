@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each member persists both clocks in its data directory, so time also advances if members run only briefly.
  *
  * <p>Owned by the Raft thread.
+ *
+ * <p>After an outage, reads wait up to a second for messages that became due during it. In normal operation, a delay or a TTL
+ * ends at most 200 ms late.
  */
 final class ClusterWallClock {
     /** How often the time is persisted while a lease or a delay is pending. */

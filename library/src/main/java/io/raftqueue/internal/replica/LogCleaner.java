@@ -15,6 +15,9 @@ import java.util.concurrent.TimeUnit;
  * Makes the leader rewrite old messages that prevent the log from deleting many settled ones, because the log frees the
  * bodies of a queue only in order. It continues for as long as there is enough garbage: half of the time, or all of it
  * when the disk is nearly full, as far as the {@link RewriteBudget} allows. Owned by the Raft thread.
+ *
+ * <p>Until a message is rewritten, a backup also contains the settled messages that it pins: up to 16 MiB, plus as much as the
+ * waiting messages. Where subscribers keep the same old messages, the latter counts once for each.
  */
 final class LogCleaner {
     /** The interval between searches that find nothing. */

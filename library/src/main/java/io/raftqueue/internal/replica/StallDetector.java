@@ -17,6 +17,9 @@ import java.util.function.LongSupplier;
  * receive messages, which gaps shorter than a stall reduce too.
  *
  * <p>Owned by the Raft thread, except for {@link #ongoingStallMillis}.
+ *
+ * <p>After a gap of over 2 s, lease time skips the gap, and a leader steps down unless it is the only voter. So on a single
+ * node whose every fsync takes that long, leases never expire.
  */
 final class StallDetector {
     /** After a stall of this length, the node reports that it is not ready. */

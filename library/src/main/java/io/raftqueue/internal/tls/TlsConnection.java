@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
  * when a read times out, bounds the whole handshake, and never blocks on close. One thread may read while others write.
  * After the handshake, the socket's channel may be made non-blocking: a read that would block then times out
  * immediately.
+ *
+ * <p>The JDK does not verify the certificate of a resumed session, so a node checks it again after each handshake, and checks
+ * all open connections when certificates change or expire. A connecting node waits for the first response, because in TLS 1.3
+ * it learns of a rejection only then.
  */
 public final class TlsConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsConnection.class);

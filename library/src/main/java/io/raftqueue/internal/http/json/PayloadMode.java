@@ -4,7 +4,12 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.json.MessageJson.Form;
 
-/** How a request wants payloads represented in its response: the parameter {@value #PARAMETER}. */
+/**
+ * How a request wants payloads represented in its response: the parameter {@value #PARAMETER}.
+ *
+ * <p>Common parsers reject JSON that is more than 61 levels deep, or has a number above 1.8e308 or longer than 1,000
+ * characters. Valid JSON is embedded up to 10,000 levels deep.
+ */
 public enum PayloadMode {
     /** Embeds text, and JSON that common parsers accept. */
     AUTO,

@@ -13,7 +13,12 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Converts queue settings to and from JSON. Limits are integers; durations are strings such as {@code "30s"}. */
+/**
+ * Converts queue settings to and from JSON. Limits are integers; durations are strings such as {@code "30s"}.
+ *
+ * <p>{@code PUT} accepts {@code fifo} only when it creates the queue. In {@code labels}, which holds SQS tags and attributes, a
+ * value sets a label and {@code null} removes it. The tag {@code team} has the name {@code tag:team}.
+ */
 public final class SettingsJson {
     private SettingsJson() {}
 

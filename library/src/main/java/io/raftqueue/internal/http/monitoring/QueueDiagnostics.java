@@ -42,6 +42,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out why queues do not drain, by sampling the messages of those that have blocked messages, failures or tenants. It works
  * in the background, because the overview must respond even if the disk or the Raft thread does not. Thread-safe.
+ *
+ * <p>A group is reported as blocked if its first message has failed, is delayed for more than a minute, or has been leased for
+ * a minute without new progress. The first 100 ready messages of each queue are examined.
+ *
+ * <p>Deliveries are reported as failing when at least three failures outnumber the acks of the last minute, or when nothing was
+ * acknowledged and at least three messages await a retry.
  */
 public final class QueueDiagnostics {
     public static final int INTERVAL_SECONDS = 1;

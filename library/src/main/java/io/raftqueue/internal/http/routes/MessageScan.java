@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The cursor also holds the id at which the queue ended when the scan started. Otherwise a scan that is slower than
  * the producers would never end.
+ *
+ * <p>A request ends after {@code ?scan=} messages (20,000 by default, up to 10,000,000), {@code ?limit=} matches, 200 kinds of
+ * errors or 5,000 changes. All scans of a node share a fifth of one thread's time, and each holds one payload at a time.
  */
 final class MessageScan {
     static final String CURSOR = "cursor";

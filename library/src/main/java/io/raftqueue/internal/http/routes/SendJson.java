@@ -38,7 +38,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Parses messages and their options: a single message from headers and parameters, or several from JSON. */
+/**
+ * Parses messages and their options: a single message from headers and parameters, or several from JSON.
+ *
+ * <p>Because {@code fetch} joins repeated headers, a {@code Message-Header} is split at a comma and a space if each part is
+ * {@code name=value}. For other clients than {@code fetch}, no part may contain a space either.
+ */
 public final class SendJson {
     /**
      * One of several headers that {@code fetch} joined. Any further equals sign or comma is treated as part of a value.

@@ -15,7 +15,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The validated attributes of a {@code CreateQueue} or {@code SetQueueAttributes}, as settings and labels. */
+/**
+ * The validated attributes of a {@code CreateQueue} or {@code SetQueueAttributes}, as settings and labels.
+ *
+ * <p>A longer {@code MessageRetentionPeriod} also gives the stored messages that much more time, unless they were sent with a
+ * TTL of their own.
+ */
 final class AttributeChange {
     private static final int MIN_RETENTION_SECONDS = 60;
     private static final int MIN_MESSAGE_BYTES = 1_024;

@@ -18,7 +18,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Maps stored messages, from any interface, to those of one receive, with the attributes that it asks for. */
+/**
+ * Maps stored messages, from any interface, to those of one receive, with the attributes that it asks for.
+ *
+ * <p>In a FIFO dead-letter queue, a message has its {@code MessageId} as its {@code MessageDeduplicationId}, so it can be sent
+ * back with that. So has a message without a key, as after {@code queue move}.
+ *
+ * <p>Headers that are not valid attributes are left out. So are those beyond ten, starting with the trace.
+ */
 final class MessageDecoder {
     private static final String ALL = "All";
 

@@ -18,7 +18,12 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** The message move tasks of SQS: redrives that empty a dead-letter queue. */
+/**
+ * The message move tasks of SQS: redrives that empty a dead-letter queue.
+ *
+ * <p>Without a {@code DestinationArn}, each message returns to the queue that it came from. Messages that came from no current
+ * source stay, and the task fails with {@code CouldNotDetermineMessageSource} after it has moved the others.
+ */
 final class MoveTaskActions {
     private static final int MAX_RATE = 500;
     private static final int MAX_RESULTS = 10;

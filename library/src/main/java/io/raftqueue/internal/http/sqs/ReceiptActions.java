@@ -13,7 +13,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The actions that take receipt handles: deleting messages and changing their visibility. */
+/**
+ * The actions that take receipt handles: deleting messages and changing their visibility.
+ *
+ * <p>Requeueing dead letters in a standard queue invalidates the earlier handles, and a message that another interface sent in
+ * a group accepts only the latest. A delete with an invalidated handle gets an error.
+ */
 final class ReceiptActions {
     private record Visibility(String receipt, Duration timeout) {
         static Visibility of(Struct entry) {

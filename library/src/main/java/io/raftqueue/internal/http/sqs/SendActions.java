@@ -21,7 +21,12 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code SendMessage} and {@code SendMessageBatch}. Neither creates the queue. */
+/**
+ * {@code SendMessage} and {@code SendMessageBatch}. Neither creates the queue.
+ *
+ * <p>Each copy of a send to a topic has a {@code MessageId} of its own queue. A subscriber that refuses one message fails all
+ * entries of that tenant in the batch, and the error names it.
+ */
 final class SendActions {
     private static final int MAX_INVOCATION_ID_LENGTH = 128;
     private static final int MAX_TRACE_LENGTH = 1_024;

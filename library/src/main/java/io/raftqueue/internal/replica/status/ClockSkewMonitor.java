@@ -19,6 +19,9 @@ import org.slf4j.LoggerFactory;
  * Logs which member has a skewed wall clock, and when all agree again. Each message carries its send time by the
  * sender's clock, so this needs no extra traffic. A delayed message looks like a clock that is behind, so the least
  * delayed message of two time windows is used.
+ *
+ * <p>The log names a node whose clock differs from the others by more than 5 s. Skew is detected from sent messages, so an idle
+ * cluster does not notice it, but {@code raftqueue_clock_seconds} always shows each node's clock.
  */
 public final class ClockSkewMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClockSkewMonitor.class);

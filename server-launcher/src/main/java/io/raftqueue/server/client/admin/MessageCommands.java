@@ -70,7 +70,13 @@ public final class MessageCommands {
         }
     }
 
-    /** Corrects a dead letter. */
+    /**
+     * Corrects a dead letter.
+     *
+     * <p>{@code queue edit} stores stdin unchanged, except that text with a byte order mark becomes plain UTF-8 unless you pass
+     * {@code --content-type}. The message keeps its id, key, group, headers and content type, and malformed JSON is refused.
+     * Only for plain text and bytes is the type detected anew, which the command reports.
+     */
     @Command(
             name = "edit",
             customSynopsis = "queue edit QUEUE ID [--content-type=TYPE] [--moved] [OPTIONS] < PAYLOAD",

@@ -202,7 +202,13 @@ public final class QueueCommands {
         }
     }
 
-    /** Requeues dead letters. */
+    /**
+     * Requeues dead letters.
+     *
+     * <p>{@code queue requeue}, and {@code --requeue} of {@code queue dead} and {@code queue errors}, work only while the
+     * command runs, unlike a redrive. Without an ID, {@code queue requeue} works in batches of 1,000, oldest first, also
+     * requeues a message that dies again meanwhile, and exits with 1 if most fail again.
+     */
     @Command(
             name = "requeue",
             customSynopsis = "queue requeue QUEUE [ID] [--moved] [OPTIONS]",
@@ -413,7 +419,21 @@ public final class QueueCommands {
         }
     }
 
-    /** Moves ready messages to another queue. */
+    /**
+     * Moves ready messages to another queue.
+     *
+     * <p>The source's {@code rateLimit} and {@code maxLeased}, and those of its tenants, apply to a move, which stops early and
+     * says so; unset them first. Tenants take turns in a move, and each keeps its order.
+     *
+     * <p>Messages move in batches of up to 100. If the target queue is near its {@code maxMessages}, {@code maxBytes} or
+     * {@code tenantMaxMessages}, or the token has neither the {@code browse} nor the {@code receive} role for it, they move one
+     * at a time. If a node rejects one message, as for its size, later messages of its batch may still be moved.
+     *
+     * <p>A message that is moved to a topic loses its name, and a move from a subscriber to its own topic is refused.
+     *
+     * <p>A moved message keeps its name unless a message in the target has that name, or the token may not look it up in both
+     * queues: a move never replaces a message.
+     */
     @Command(
             name = "move",
             customSynopsis = "queue move FROM TO [--max=N] [OPTIONS]",

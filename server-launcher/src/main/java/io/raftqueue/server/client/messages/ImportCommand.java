@@ -38,7 +38,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Sends the output of {@code queue export}, or any JSON, to a running cluster. */
+/**
+ * Sends the output of {@code queue export}, or any JSON, to a running cluster.
+ *
+ * <p>Messages are sent in batches of up to 1,000. A batch is split in half if the queue is too full for it or rejects one of
+ * its messages. If splitting would consume more keys, the command first waits 2 s for capacity. A single message waits up to 11
+ * minutes.
+ *
+ * <p>Messages with keys, batches of fewer than 32 and split batches use one of the cluster's idempotency keys per message, and
+ * a repeated import may report them as stored although they were already present. Any other batch uses a single key.
+ */
 @Command(
         name = "import",
         sortOptions = false,

@@ -30,6 +30,23 @@ import org.jspecify.annotations.Nullable;
  * An input line of {@code queue import}: a message or queue settings from {@code queue export}, a message as
  * {@code receive}, {@code peek} or {@code dead} print it, or any other JSON, which becomes the payload.
  *
+ * <p>A delayed message becomes ready at its {@code delayedUntil}, however late it is imported. A retry is ready at once if it
+ * has a group, or would expire first. It waits no longer than its {@code delay}, so remove that to postpone it.
+ *
+ * <p>Dead letters go to a separate queue, such as {@code orders.dead}, and lose their time to live. Their error becomes the
+ * header {@code :error}. {@code queue errors orders.dead --state=ready} groups them.
+ *
+ * <p>Other messages keep their remaining time to live. If it is over, they expire at once, and the command warns about them.
+ * Extending the queue's {@code timeToLive} also extends those with {@code "ttlFrom":"queue"}.
+ *
+ * <p>If several messages have the same idempotency key, only the first keeps it.
+ *
+ * <p>If several lines for one queue have the same name, only the first keeps it, and all are stored. A leased message whose
+ * name a later send took is exported without it. Like any send, an import replaces a message of that name that is already
+ * waiting in the queue.
+ *
+ * <p>A field or header of an exported message that is {@code null} counts as missing, except for {@code payload}.
+ *
  * @param queue the original queue; null unless the line is from an export
  * @param message the element of {@code {"messages":[…]}}, the settings, or the plain JSON
  * @param stableFields the fields that are identical in every export

@@ -16,7 +16,23 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Applies the queue settings and subscriptions of an export, each before or after the messages. */
+/**
+ * Applies the queue settings and subscriptions of an export, each before or after the messages.
+ *
+ * <p>With {@code --settings}, the export starts with one line for each queue: {@code {"queue":"orders","queueSettings":{…}}}.
+ * The import applies {@code maxMessages}, {@code maxBytes}, {@code delay}, {@code timeToLive}, {@code deduplicationWindow},
+ * {@code maxMessageBytes} and {@code tenantMaxMessages} after the messages, so that they do not reject, delay or expire them,
+ * and all other settings before. The token needs the role that {@code queue set} needs.
+ *
+ * <p>{@code deadLetterQueue} is set last, when every queue exists; a target that is not in the input is created if necessary.
+ * The line of an SQS queue also has its {@code fifo} flag and labels. The import fails if a FIFO queue already exists as a
+ * standard queue.
+ *
+ * <p>{@code --settings} also carries the subscriptions of a topic, in a second line:
+ * {@code {"queue":"orders","queueSettings":{"subscriptions":[…]}}}. The import adds them last, so each queue gets exactly the
+ * messages that it held. It skips them with {@code --to}, and fails for a queue that is in use. The topic does not learn the
+ * keys of the messages that it had forwarded.
+ */
 final class ImportedSettings {
     /** Its target must exist, and may come later in the input. */
     private static final String DEAD_LETTER_QUEUE = QueueSetting.DEAD_LETTER_QUEUE.name();

@@ -15,6 +15,9 @@ import java.util.function.Consumer;
  * <p>Values are delimited by counting brackets rather than by parsing, so that a malformed line of JSON Lines affects
  * no other line. After a malformed value of several lines there is no telling where the next one starts, so reading
  * stops: a fragment must never become a message.
+ *
+ * <p>A value may have up to 100 MiB, or a sixth of the heap if that is less; {@code --split} streams an array of any size. A
+ * longer value, or a malformed one of several lines, ends the import after the values before it, with exit code 1.
  */
 final class JsonValues {
     /** Fits the export of the largest message, 16 MiB, if every byte is escaped. */

@@ -41,7 +41,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Sends one message, or each line of stdin. */
+/**
+ * Sends one message, or each line of stdin.
+ *
+ * <p>{@code queue send} sends its input in atomic batches of up to 1,000 lines and 16 MiB, stores each batch once, and skips
+ * blank lines. A batch is split if the queue is too full for it, or a node or proxy rejects it as too large; a single line
+ * waits up to 30 s for capacity.
+ *
+ * <p>If no node responds for about 30 s, the error says which lines have an unknown outcome. Without keys, inspect the queue
+ * before you resend them.
+ *
+ * <p>CSV is not parsed: {@code --skip=1} omits a header row. A line longer than 16 MiB, or one that is invalid in the input's
+ * encoding, ends the command after the lines before it are stored.
+ */
 @Command(
         name = "send",
         sortOptions = false,

@@ -8,7 +8,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** How Windows names programs and passes their arguments. */
+/**
+ * How Windows names programs and passes their arguments.
+ *
+ * <p>{@code queue work} passes arguments unchanged, except that {@code cmd} expands {@code %NAME%} in those of a {@code .cmd}
+ * or {@code .bat} script.
+ */
 final class WindowsCommands {
     /** The extensions that Windows can start without being told an interpreter, in the order in which it tries them. */
     private static final List<String> EXTENSIONS = List.of(".com", ".exe", ".bat", ".cmd");

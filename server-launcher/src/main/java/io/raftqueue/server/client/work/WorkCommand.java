@@ -41,7 +41,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs a command for each message. */
+/**
+ * Runs a command for each message.
+ *
+ * <p>{@code --until-empty} waits for ready messages that {@code rateLimit} or {@code maxLeased} holds back, and for all ready
+ * messages if the queue has {@code tenantRateLimit} or {@code tenantMaxLeased}.
+ *
+ * <p>{@code queue work} exits by itself in three cases. If its output pipe closes, a message whose output was not read becomes
+ * ready again. If the command cannot be run (status 126 or 127) and has never run, the messages are released without counting a
+ * failure. If the token is rejected, it exits with 1: at once when it starts, and otherwise after 30 s without a valid token.
+ *
+ * <p>Results keep every byte on every system, including a final newline. Empty output stores no result, and neither does a
+ * command that fails. Output over the node's limit for a message dead-letters the message, with that error.
+ */
 @Command(
         name = "work",
         sortOptions = false,
