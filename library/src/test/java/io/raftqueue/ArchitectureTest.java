@@ -61,12 +61,13 @@ class ArchitectureTest {
         INTERNAL + "consensus.."
     };
 
-    /** The uses of real time that remain, as class and member: defaults, the lifetime of threads, and waiting for memory. */
+    /** The uses of real time that remain, as class and member: defaults, the lifetime of threads, and waits for memory or DNS. */
     private static final Set<String> REAL_TIME = Set.of(
             "Timing SYSTEM",
             "Timing DEFAULT",
             "ReplicaStack join",
             "ReplicaStack awaitTermination",
+            "OwnAddress SYSTEM",
             "Handoff poll",
             "Supervisor sleep");
 
