@@ -166,6 +166,29 @@ class WorkerRestartsTest {
         assertReadyAndUncounted(1);
     }
 
+    /** Such a handler would wait for its own end, and so lose its lease. */
+    @Test
+    void interruptedHandlerMayCloseItsOwnWorker() throws Exception {
+        queue.send("export");
+        var own = new CompletableFuture<Worker>();
+        own.complete(queue.subscribe(options, job -> {
+            try {
+                runUntilInterrupted();
+            } finally {
+                own.join().close();
+            }
+        }));
+        started.acquire();
+
+        try {
+            assertThat(CompletableFuture.runAsync(own.join()::close)).succeedsWithin(Duration.ofSeconds(20));
+        } finally {
+            clock.advance(Duration.ofSeconds(2)); // otherwise a failure would leave the fixture unable to close
+        }
+
+        assertReadyAndUncounted(1);
+    }
+
     @Test
     void interruptedBatchReturnsWhatItHasNotSettled() throws Exception {
         queue.sendAll(List.of("a", "b", "c"));

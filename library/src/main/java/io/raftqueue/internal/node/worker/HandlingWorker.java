@@ -94,9 +94,12 @@ final class HandlingWorker<T> implements Worker {
     @GuardedBy("lock")
     private long stoppedAt;
 
-    /** When closing last interrupted handlers that it then waits for, or null. */
+    /** A closing thread has interrupted handlers at this time, and waits for them to end. */
+    private record Interruption(Thread by, long at) {}
+
+    /** The latest one, because several threads may close the worker. Null if no handler has outlasted the drain. */
     @GuardedBy("lock")
-    private @Nullable Long interruptedAt;
+    private @Nullable Interruption interruption;
 
     HandlingWorker(WorkSource<T> queue, Workers workers, WorkerOptions options, Work<T> work) {
         this.queue = queue;
@@ -743,7 +746,7 @@ final class HandlingWorker<T> implements Worker {
     private void onDrainEnded(Predicate<Task<LeasedDelivery<T>>> exempt, int maxDeliveries, long now) {
         synchronized (lock) {
             if (machine.endDrain(exempt, maxDeliveries, now)) {
-                interruptedAt = clock.nanoTime();
+                interruption = new Interruption(Thread.currentThread(), clock.nanoTime());
             }
         }
     }
@@ -751,13 +754,26 @@ final class HandlingWorker<T> implements Worker {
     /** Waits briefly for the handlers that {@link #drain} has interrupted, and abandons those that run on. */
     void finishClosing() {
         synchronized (lock) {
-            if (interruptedAt != null) {
-                await(machine -> !machine.awaitsInterrupted(), interruptedAt, INTERRUPT_TIMEOUT.toNanos());
+            if (interruption != null) {
+                await(
+                        machine -> leavesClosingToOtherThread() || !machine.awaitsInterrupted(),
+                        interruption.at,
+                        INTERRUPT_TIMEOUT.toNanos());
+            }
+            if (leavesClosingToOtherThread()) {
+                return;
             }
         }
         long sinceStop = clock.nanoTime() - stoppedAt();
         queue.awaitReturns(Math.min(RETURN_TIMEOUT_NANOS, Calls.nanos(options.drain())) - sinceStop);
         report(WorkerMachine::stopWaiting);
+    }
+
+    /** A handler must not wait for those that another thread has interrupted: it may be one of them, and would lose its lease. */
+    private boolean leavesClosingToOtherThread() {
+        synchronized (lock) {
+            return workers.isHandlerThread() && interruption != null && interruption.by != Thread.currentThread();
+        }
     }
 
     private long stoppedAt() {
