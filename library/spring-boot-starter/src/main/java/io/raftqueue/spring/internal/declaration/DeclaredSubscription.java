@@ -36,7 +36,7 @@ final class DeclaredSubscription implements Declaration {
     private final ListenerSubscription declared;
     private final DeclaredValue handover;
 
-    /** What this instance has last put in place of another filter. A widened filter is not that of another version. */
+    /** The subscription that this instance has last applied over another, so that it is not mistaken for another version's. */
     private volatile @Nullable Subscription lastReplacement;
 
     DeclaredSubscription(QueueProvider provider, ListenerSubscription declared, HandoverNotes notes) {

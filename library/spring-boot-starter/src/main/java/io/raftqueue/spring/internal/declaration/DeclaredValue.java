@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 final class DeclaredValue {
     private static final Logger LOG = Loggers.of(QueueConfigurer.class);
 
-    /** How long after a sibling's start an instance learns of a replacement from the marker. Later it learns by a claim. */
+    /** The lifetime of a replacement marker. A sibling that starts later learns of the replacement when it claims a note. */
     private static final Duration REPLACEMENT_LIFETIME = Duration.ofDays(1);
 
     /** How long a sibling that was cut off can get its value back. */

@@ -32,7 +32,7 @@ final class HandoverNotes {
     /** Shorter than the ten minutes after which the alert {@code QueueNobodyTakes} reports a message. */
     private static final Duration NOTE_LIFETIME = Duration.ofMinutes(9);
 
-    /** Leaves a note most of its lifetime to be taken. */
+    /** Less than half of {@link #NOTE_LIFETIME}, because other versions can take a note only after its claim time. */
     static final Duration MAX_CLAIM_TIME = Duration.ofMinutes(4);
 
     /** The text of the marker that accompanies a note during its claim time. */
@@ -129,7 +129,7 @@ final class HandoverNotes {
         }
     }
 
-    /** Unlike a cancellation, a read writes nothing to the cluster's log. */
+    /** Whether a read shows that no message has this name. That saves a cancellation, which writes to the cluster's log. */
     private boolean isKnownAbsent(String name) {
         return find(name) == null && mayBrowse.get();
     }

@@ -102,6 +102,9 @@ public final class QueueConfigurer
 
         volatile @Nullable String difference;
 
+        /** How long its last successful comparison took. */
+        volatile long comparisonNanos;
+
         Change(Declaration declaration, String... prerequisites) {
             this.declaration = declaration;
             this.prerequisites = List.of(prerequisites);
@@ -249,13 +252,9 @@ public final class QueueConfigurer
             threads.forEach(Threads::finish); // a change in flight would overtake its reversal
             revertSettings();
         }
-        // A start that fails early leaves a widened filter, and returns only the notes that it has claimed.
+        // After a start that has failed before readiness, a widened filter stays, and only claimed notes are put back.
         Predicate<DeclaredValue> released = started || ready ? DeclaredValue::isContested : DeclaredValue::hasClaimed;
-        if (allChanges().flatMap(change -> change.declaration.values().stream()).anyMatch(released)) {
-            Thread thread = DaemonThreads.create("raftqueue-handover", () -> handOver(released));
-            thread.start();
-            Threads.finish(thread); // an unreachable cluster must not hold up the shutdown
-        }
+        handOver(released);
     }
 
     void stopComparing() {
@@ -287,19 +286,29 @@ public final class QueueConfigurer
         }
     }
 
+    /** Each declaration takes several round trips, so they are handed over concurrently. */
     private void handOver(Predicate<DeclaredValue> released) {
-        threads.forEach(Threads::finish);
         Duration claimTime = claimTime();
-        try {
-            allChanges()
-                    .map(change -> change.declaration)
-                    .filter(declaration -> declaration.values().stream().anyMatch(released))
-                    .forEach(declaration -> declaration.valuesInEffect().stream()
-                            .filter(released)
-                            .forEach(value -> declaration.handOver(value, claimTime)));
-        } catch (RuntimeException e) {
+        List<String> failures = new CopyOnWriteArrayList<>();
+        List<Runnable> handovers = allChanges()
+                .map(change -> change.declaration)
+                .filter(declaration -> declaration.values().stream().anyMatch(released))
+                .<Runnable>map(declaration -> () -> {
+                    threads.forEach(Threads::finish); // a comparison in flight would claim this instance's own note
+                    try {
+                        declaration.valuesInEffect().stream()
+                                .filter(released)
+                                .forEach(value -> declaration.handOver(value, claimTime));
+                    } catch (RuntimeException e) {
+                        failures.add(String.valueOf(e.getMessage()));
+                    }
+                })
+                .toList();
+        int unfinished = Threads.finishAll("raftqueue-handover", handovers);
+        if (unfinished > 0 || !failures.isEmpty()) {
             LOG.warn(
-                    "the filters and settings of this instance stay until another instance starts: {}", e.getMessage());
+                    "the filters and settings of this instance stay until another instance starts: {}",
+                    failures.isEmpty() ? "the cluster does not respond" : failures.get(0));
         }
     }
 
@@ -307,11 +316,17 @@ public final class QueueConfigurer
         return Collections.max(List.of(COMPARISON_INTERVAL, INTERVAL_PER_DECLARATION.multipliedBy(declarations)));
     }
 
-    /** Returns how long siblings have to claim a value. They compare as often as this instance, and may miss two comparisons. */
+    /**
+     * Returns how long siblings have to claim a value. They compare as often and as slowly as this instance, and one of their
+     * comparisons may fail.
+     */
     private Duration claimTime() {
         int subscribed = subscriptions.values().stream().mapToInt(List::size).sum();
         Duration interval = comparisonInterval(Math.max(settings.size(), subscribed));
-        return Collections.min(List.of(interval.multipliedBy(3), HandoverNotes.MAX_CLAIM_TIME));
+        Duration period = interval.plusNanos(
+                allChanges().mapToLong(change -> change.comparisonNanos).sum());
+        Duration needed = Collections.max(List.of(interval.multipliedBy(3), period.multipliedBy(2)));
+        return Collections.min(List.of(needed, HandoverNotes.MAX_CLAIM_TIME));
     }
 
     private Stream<Change> allChanges() {
@@ -480,9 +495,13 @@ public final class QueueConfigurer
     private void compare(List<Change> changes) {
         try {
             for (Change change : changes) {
-                if (!change.isOutstanding() && !change.partial) {
+                if (Thread.currentThread().isInterrupted()) { // the calls ignore it, and the handover waits for them
+                    return;
+                } else if (!change.isOutstanding() && !change.partial) {
+                    long start = System.nanoTime();
                     change.declaration.values().forEach(value -> value.claim(ready));
                     change.compare();
+                    change.comparisonNanos = System.nanoTime() - start;
                 }
             }
         } catch (RuntimeException e) { // an outage has its own reports
