@@ -384,6 +384,19 @@ class LongJobsTest {
     }
 
     @Test
+    void anMBeanShowsTheCancellationOfARunningJob() throws Exception {
+        Delivery<String> job = jobs(false, "export").lease();
+        QueueMXBean bean = QueueBeans.of(node, name);
+        assertThat(bean.outcome(1)).doesNotContain("cancelled");
+        assertThatThrownBy(() -> bean.cancel("1")).hasMessageEndingWith("if that is its id, use cancelById");
+
+        bean.cancelById(1);
+
+        assertThat(bean.outcome(1)).contains("\ncancelled: until its handler stops, it stays leased");
+        job.release();
+    }
+
+    @Test
     void aTestDeliveryResumesRecordsAndIsCancelled() {
         TestDelivery<String> job =
                 TestDelivery.of("export").withCheckpoint(7).withDeliveryCount(2).cancelAfter(2);

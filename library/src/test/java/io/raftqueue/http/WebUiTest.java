@@ -743,6 +743,9 @@ class WebUiTest {
         assertThat(button(page, "Keep job")).isFocused();
         button(page, "Cancel job").click();
         assertThat(page.locator("#toast")).containsText("stays leased until its handler stops");
+        poll(page);
+        assertThat(page.locator("summary .tag")).hasText(new String[] {"cancelled"});
+        assertThat(button(page, "Cancel job…")).hasCount(0);
         orders.release();
         poll(page);
         assertThat(progress.locator("progress")).hasCount(0);
