@@ -43,7 +43,8 @@ public interface Delivery<T> extends AutoCloseable {
 
     /**
      * Returns how many times the message has been delivered, including this delivery, starting at 1. Released
-     * deliveries do not count.
+     * deliveries do not count, so 1 does not mean that no handler has started it: a {@linkplain Worker#close() closing} worker
+     * releases the messages of the handlers that it interrupts.
      */
     int deliveryCount();
 

@@ -25,7 +25,7 @@ public final class Departure {
 
     static final long ASK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The other members, and this member's workers. */
+    /** Gives a departure access to the other members, and to this member's workers. */
     interface Surroundings {
         boolean isUp(Member member, long now);
 

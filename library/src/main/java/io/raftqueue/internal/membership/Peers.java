@@ -26,7 +26,10 @@ final class Peers {
     /** The addresses of the most recent senders. */
     private final Map<UUID, String> lastAddresses = mostRecent();
 
-    /** The {@linkplain LocalNode#formerAddresses former addresses} that nothing has come from. The status reads it too. */
+    /**
+     * The {@linkplain LocalNode#formerAddresses former addresses} to which nothing is sent, until a message arrives from there.
+     * Concurrent, because the thread that builds the node's status reads it.
+     */
     private final Set<String> avoided = ConcurrentHashMap.newKeySet();
 
     Peers(LocalNode self, PeerNetwork network, Consensus consensus, ClusterIdentity cluster) {

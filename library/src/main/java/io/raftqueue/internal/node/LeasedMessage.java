@@ -91,7 +91,10 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     private volatile @Nullable ProgressChange progressChange;
 
-    /** Known from the first read of the checkpoint. A handler that never resumes shows its progress at once. */
+    /**
+     * The transactions that defer its progress. They are followed only from the first read of the checkpoint, because a handler that
+     * never resumes cannot skip work that was rolled back.
+     */
     private volatile JobTransactions transactions = JobTransactions.NONE;
 
     private volatile long cancellationCheckedAt;

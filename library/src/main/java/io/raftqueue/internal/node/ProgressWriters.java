@@ -78,7 +78,7 @@ final class ProgressWriters {
             });
         }
 
-        /** A command that waits for an upgrade would hold up the acks behind it. */
+        /** Fails at once while a member cannot store progress: a command that waited for its upgrade would hold up the acks. */
         private CompletableFuture<Result> submit(MessageBody value) {
             QueueBackend backend = queue.node.backend;
             if (!backend.assumesSupport(Feature.LONG_JOBS)) {

@@ -343,7 +343,7 @@ public final class QueueDiagnostics {
         Instant until = blocker.until();
         boolean slow = now - blocking.since() > WINDOW.toNanos();
         if (leased && blocking.advanced() && !slow) {
-            return null; // whatever has happened to its earlier deliveries
+            return null; // a job that advances is healthy, even if an earlier delivery has failed
         } else if (blocker.error() != null) {
             return ErrorPattern.summary(blocker.error());
         } else if (blocker.hasFailed()) {

@@ -41,7 +41,7 @@ sealed interface Effect<M extends HeldMessage> {
     /** The leases of an interrupted handler are left to expire: log it. */
     record Abandon<M extends HeldMessage>(Invocation<M> invocation) implements Effect<M> {}
 
-    /** The worker has returned this suspect although it asked for a message, because suspects run in rounds: log it. */
+    /** The worker has released this suspect unstarted, because only a few suspects may run at a time: log it. */
     record HeldBack<M extends HeldMessage>(M suspect) implements Effect<M> {}
 
     /** Messages were released because they got no thread within {@code maxRun}: log it. */

@@ -50,7 +50,7 @@ final class StartupAddresses {
             return Set.of();
         }
         var list = new MembersList(begin);
-        if (!directory.identity().bootstrapPending()) { // otherwise it is about to leave those members behind
+        if (!directory.identity().bootstrapPending()) { // a restored directory starts a new cluster
             list.warnOfUnlisted(stored);
         }
         Set<String> former = list.formerAddresses(stored, ownAddress, directory.formerAddresses());

@@ -96,7 +96,7 @@ public final class WorkCommand extends SingleQueueCommand {
 
     private static final Duration KILL_GRACE_PERIOD = Duration.ofSeconds(5);
 
-    /** Why a second signal terminates the commands. */
+    /** The termination reason of a command that a second signal has stopped. */
     private static final String STOPPED = "stopped";
 
     @Parameters(

@@ -25,7 +25,7 @@ final class SpringTransactions implements JobTransactions {
 
     @Override
     public synchronized void onCheckpointRead() {
-        var unused = current(); // Spring hides an outer transaction while an inner one runs
+        var unused = current(); // records the transaction now, because Spring hides it while an inner one runs
     }
 
     @Override
@@ -78,7 +78,7 @@ final class SpringTransactions implements JobTransactions {
         return transaction;
     }
 
-    /** Returns the deferred return of the message if it is due now. */
+    /** Stores or discards the transaction's progress. Returns the deferred nack or release, if no other progress is deferred. */
     private synchronized @Nullable Runnable complete(Transaction transaction, boolean committed) {
         open.remove(transaction);
         Runnable store = transaction.store;
