@@ -63,12 +63,17 @@ final class Capacity {
         disk.onApplied(state.hasReplayedLog() ? bytes : 0); // the free space reflects old entries already
     }
 
-    /** Returns this member's free bytes above its watermark. */
+    /**
+     * Returns this member's free bytes above its watermark. They include the rest of the active segment. Otherwise they would fall by a
+     * whole segment at once, past the limits of large and small queues alike.
+     */
     private long diskSpace() {
         DiskStats stats = watch.stats();
-        return stats.watermarkBytes() == 0
-                ? DiskCapacity.UNLIMITED
-                : Math.min(DiskCapacity.UNLIMITED, Math.max(0, stats.usableBytes() - stats.watermarkBytes()));
+        if (stats.watermarkBytes() == 0) {
+            return DiskCapacity.UNLIMITED;
+        }
+        long free = stats.usableBytes() - stats.watermarkBytes();
+        return free < 0 ? 0 : Math.min(DiskCapacity.UNLIMITED, free + watch.unusedActiveBytes());
     }
 
     void tick(long now) {

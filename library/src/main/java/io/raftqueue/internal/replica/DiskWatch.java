@@ -21,6 +21,7 @@ final class DiskWatch {
     private final Executor background;
     private volatile DiskStats stats;
     private volatile long missingSpareBytes;
+    private volatile long unusedActiveBytes;
     private volatile long spaceForMaintenance;
     private volatile boolean checking;
     private final AtomicLong checks = new AtomicLong();
@@ -42,6 +43,7 @@ final class DiskWatch {
             checking = true;
             background.execute(() -> {
                 try {
+                    unusedActiveBytes = log.unusedActiveBytes(); // first, so that a new segment does not count twice
                     missingSpareBytes = log.missingSpareBytes();
                     spaceForMaintenance = log.spaceForMaintenance();
                     stats = log.disk();
@@ -91,6 +93,11 @@ final class DiskWatch {
     /** Returns what the log was about to allocate when {@link #stats} was measured. */
     long missingSpareBytes() {
         return missingSpareBytes;
+    }
+
+    /** Returns {@link SegmentedLog#unusedActiveBytes} as of the last check. */
+    long unusedActiveBytes() {
+        return unusedActiveBytes;
     }
 
     /** Returns {@link SegmentedLog#spaceForMaintenance} as of the last check. */

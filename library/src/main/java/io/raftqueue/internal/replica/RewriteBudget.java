@@ -60,7 +60,7 @@ final class RewriteBudget {
         // The next segment is allocated at once, and should not reach the watermark either.
         long plenty = diskSpace.aboveWatermark() - log.options().segmentBytes() - maxAhead();
         ahead = plenty > 0 ? 0 : Math.max(0, ahead + written - freed);
-        long allowed = plenty > 0 ? plenty + maxAhead() : Math.min(maxAhead() - ahead, log.maxSmallEntryBytes() / 4);
+        long allowed = Math.max(plenty, Math.min(maxAhead() - ahead, log.maxSmallEntryBytes() / 4));
         return Math.min(allowed, disk.spaceForMaintenance() - unmeasured);
     }
 

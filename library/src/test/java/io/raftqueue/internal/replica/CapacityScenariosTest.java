@@ -490,8 +490,8 @@ class CapacityScenariosTest {
 
         for (int refusals = 0; refusals < 3; ) {
             if (refusal(new Command.Send("q", body(20_000, null, null))) != null) {
-                refusals++;
-                scenario.advance(1);
+                scenario.advance(
+                        ++refusals < 3 ? 1 : 0); // space that is freed after the last one would let the moves resume
                 continue;
             }
             refusals = 0;
@@ -507,6 +507,42 @@ class CapacityScenariosTest {
         assertThat(unmoved.get()).isPositive();
         assertThat(refusal(new Command.Send("neighbor", body(1_000, null, null))))
                 .isNull();
+        apply(new Command.Purge("dead"));
+        scenario.within(20, () -> unmoved.get() == 0);
+    }
+
+    @Test
+    @Tag("gate")
+    void deadLettersOfTenantsStayInTheirQueueWhileTheDeadLetterQueueHasUsedUpItsShareOfTheHeap() {
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        apply(new Command.Configure("dead", 0, 0));
+        apply(new Command.Configure(
+                "q",
+                Map.of(),
+                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(new Command.Send("neighbor", body(8, null, null)));
+        Supplier<Command> ofNewTenants = () -> new Command.SendAll(
+                "q",
+                Stream.generate(() -> body(8, "t" + number, null)).limit(40).toList());
+
+        while (refusal(ofNewTenants.get()) == null) {
+            for (Result part : apply(new DeliveryCommand.Lease("q", 40, 0, 0, 7, null, true, 0))
+                    .parts()) {
+                var leased = (Result.Leased) part;
+                List<Delivery> deliveries = IntStream.range(0, leased.count())
+                        .mapToObj(i -> new Delivery(leased.firstId() + i, leased.entry()))
+                        .toList();
+                apply(new DeliveryCommand.Nack(
+                        "q", leased.queueUid(), deliveries, DeliveryCommand.NackType.REJECT, 0, null));
+            }
+            IntStream.range(0, 10).forEach(step -> scenario.step());
+        }
+        scenario.advance(1);
+
+        Supplier<Integer> unmoved =
+                () -> scenario.leader().core.state.get().stats("q").deliveries().dead();
+        assertThat(unmoved.get()).isGreaterThan(10);
+        assertThat(refusal(new Command.Send("neighbor", body(8, null, "key")))).isNull();
         apply(new Command.Purge("dead"));
         scenario.within(20, () -> unmoved.get() == 0);
     }

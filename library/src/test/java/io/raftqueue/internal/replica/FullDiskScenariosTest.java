@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ConfigureOptions;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
@@ -12,6 +13,7 @@ import io.raftqueue.internal.log.LogOptions;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -93,6 +95,36 @@ class FullDiskScenariosTest {
         awaitUsedBelow(6 * SEGMENT);
     }
 
+    /** The free space falls by a whole segment at once, which must not take the room of small queues with that of the source. */
+    @Test
+    void deadLettersThatFillTheDiskLeaveRoomForASmallQueue() {
+        start(1);
+        apply(new Command.Configure("dead", 0, 0));
+        apply(new Command.Configure(
+                "scans",
+                Map.of(),
+                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(new Command.Send("orders", body(2_000)));
+
+        for (int refusals = 0; refusals < 3; ) {
+            if (trySend("scans", MESSAGE)) {
+                refusals = 0;
+                rejectFirstAndAckOthers("scans", 100);
+            } else {
+                refusals++;
+                scenario.advance(1);
+            }
+        }
+
+        assertThat(trySend("orders", 100)).isTrue();
+        assertThat(scenario.leader()
+                        .core
+                        .capacity
+                        .disk
+                        .spaceOf(scenario.leader().incarnation()))
+                .isGreaterThan(SEGMENT + DISK / 64);
+    }
+
     private void start(int voters) {
         scenario = new NodeScenario(voters);
         scenario.nodes.logOptions =
@@ -108,16 +140,22 @@ class FullDiskScenariosTest {
 
     /** Sends to the queues in turn, until one is refused. */
     private void fill(String... queues) {
-        for (int sent = 0; ; sent++) {
-            var result = CapacityScenariosTest.submit(
-                    scenario.leader(), new Command.Send(queues[sent % queues.length], body(MESSAGE)));
-            scenario.within(20, result::isDone);
-            if (result.isCompletedExceptionally()) {
-                assertThat(result.handle((done, failure) -> failure).join()).isInstanceOf(StorageFullException.class);
-                return;
-            }
-            IntStream.range(0, 3).forEach(step -> scenario.step()); // members report their space only once a second
+        int sent = 0;
+        while (trySend(queues[sent % queues.length], MESSAGE)) {
+            sent++;
         }
+    }
+
+    /** Returns false if admission refuses the send for lack of disk space. */
+    private boolean trySend(String queue, int bytes) {
+        var result = CapacityScenariosTest.submit(scenario.leader(), new Command.Send(queue, body(bytes)));
+        scenario.within(20, result::isDone);
+        if (result.isCompletedExceptionally()) {
+            assertThat(result.handle((done, failure) -> failure).join()).isInstanceOf(StorageFullException.class);
+            return false;
+        }
+        IntStream.range(0, 3).forEach(step -> scenario.step()); // members report their space only once a second
+        return true;
     }
 
     private void rejectFirstAndAckOthers(String queue, int rejectedPercent) {

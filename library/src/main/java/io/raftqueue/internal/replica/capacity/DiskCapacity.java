@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares the disk space above the watermark by {@link ShareRule}, so that the largest queue or tenant is refused before the
- * watermark stops all of them. A lone queue gets 96 % of the space, and a lone tenant 93 %.
+ * watermark stops all of them. A lone queue gets 96 % of the space, and a lone tenant 93 %, less two segments.
  *
  * <p>What remains is the space that a majority of the voters has. A leader with less hands over at its own watermark.
  *

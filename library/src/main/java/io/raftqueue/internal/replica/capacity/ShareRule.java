@@ -17,6 +17,7 @@ import java.util.List;
  * Tier             Who                 May use                                    Heap  Disk  Tenants
  * BELOW_LIMIT      anyone              all below the limit, without the factor     x
  * SHARE            anyone              the free space without the withheld parts   x     x     x
+ *   step           a larger queue      less by what it holds, up to a segment           x
  *   overdraft      a small queue       also 2/256 of what all queues occupy        x     x
  *   overdraft      a small tenant      its queue gets 3/256 instead                x     x
  * HALF_OF_MARGIN   a tiny user         also half of the margin                     x
@@ -61,6 +62,9 @@ enum ShareRule {
 
     private static final int SMALL_DIVISOR = 4;
 
+    /** On a disk of only a few segments, large queues stop less than a whole one before small ones. */
+    private static final int MAX_STEP_DIVISOR = 16;
+
     /** The unit of overdrafts is this part of what all queues occupy, and so at most a quarter of the margin. */
     private static final int OVERDRAFT_DIVISOR = 256;
 
@@ -101,11 +105,17 @@ enum ShareRule {
      * @param belowLimit what is left below {@link MemoryLimits#stateForSends}, or {@link MemoryLimits#stateForLeases} for a
      *     command that drains a queue; negative beyond it
      * @param records the heap of the records that make retries safe, which belong to no queue
+     * @param step how much the resource may shrink at once, which on the disk is a segment. Large users stop that much earlier
      */
-    record Pool(long capacity, long free, long setAside, long belowLimit, long records) {
-        /** Creates a pool that is not the heap, and so has neither a limit nor records. */
+    record Pool(long capacity, long free, long setAside, long belowLimit, long records, long step) {
+        /** Creates a pool of the heap, which shrinks without steps. */
+        Pool(long capacity, long free, long setAside, long belowLimit, long records) {
+            this(capacity, free, setAside, belowLimit, records, 0);
+        }
+
+        /** Creates a pool that is not the heap, and so has neither a limit nor records. What it sets aside is one step. */
         Pool(long capacity, long free, long setAside) {
-            this(capacity, free, setAside, 0, 0);
+            this(capacity, free, setAside, 0, 0, Math.min(setAside, capacity / MAX_STEP_DIVISOR));
         }
     }
 
@@ -152,7 +162,7 @@ enum ShareRule {
         long withMargin = pool.free - pool.setAside;
         return switch (tier) {
             case BELOW_LIMIT -> pool.belowLimit + claim.overdraft;
-            case SHARE -> factor.room(held, withMargin - margin + claim.overdraft);
+            case SHARE -> factor.room(held, withMargin - margin - Math.min(held, pool.step) + claim.overdraft);
             case HALF_OF_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin - margin + margin / 2);
             case MARGIN_IN_STEPS ->
                 Math.min(roomIn(Tier.WHOLE_MARGIN, held, pool, claim), claim.queues * Math.max(tiny, MIN_STEP_BYTES));

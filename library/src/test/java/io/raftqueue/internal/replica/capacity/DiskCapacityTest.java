@@ -36,12 +36,12 @@ class DiskCapacityTest {
 
     @ParameterizedTest
     @CsvSource({", other", "large, q"})
-    void loneUserGetsNineTenthsOfTheSpaceAndLeavesRoomForTheNext(String tenant, String nextQueue) {
+    void loneUserGetsAboutNineTenthsOfTheSpaceAndLeavesRoomForTheNext(String tenant, String nextQueue) {
         capacity.refresh(List.of(MEMBER));
         capacity.setLayout(0, 17L * PAYLOAD.length); // as on a disk of a gigabyte
         capacity.onSpace(MEMBER, 1_000L * PAYLOAD.length);
 
-        assertThat(fill("q", tenant)).isBetween(900, 970);
+        assertThat(fill("q", tenant)).isBetween(890, 970);
         assertThat(fill(nextQueue, "small")).isGreaterThan(15);
     }
 
@@ -125,8 +125,8 @@ class DiskCapacityTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 0", "100000, 101587", "17000000, 347400"})
-    void theNextSegmentIsSetAsideUpToAQuarterOfTheDisk(long segment, long moreSpace) {
+    @CsvSource({"0, 0", "100000, 178900", "17000000, 482700"})
+    void theNextSegmentIsSetAsideUpToAQuarterOfTheDiskAndAnotherUpToASixteenth(long segment, long moreSpace) {
         IntStream.range(0, 10).forEach(message -> trySend("q", null, PAYLOAD));
         capacity.refresh(List.of(MEMBER));
         Command send = new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null));

@@ -68,7 +68,8 @@ class ShareRuleTest {
             a share is 48 times what remains       | QUEUES_ON_DISK  | 490000   | 3050000 | 0       | 0         | 470000
             the last byte of a share               | QUEUES_ON_DISK  | 23519951 | 3050000 | 0       | 0         | 1
             a share that is used up                | QUEUES_ON_DISK  | 23519952 | 3050000 | 0       | 0         | 0
-            a share omits the next segment         | QUEUES_ON_DISK  | 490000   | 3050000 | 49000   | 0         | 422000
+            a large queue leaves two segments      | QUEUES_ON_DISK  | 490000   | 3050000 | 49000   | 0         | 374000
+            a smaller one a segment and its size   | QUEUES_ON_DISK  | 49000    | 3589000 | 490000  | 0         | 479000
             the overdraft opens the margin         | QUEUES_ON_DISK  | 490000   | 2560000 | 0       | 490000    | 470000
             the whole margin when tiny             | QUEUES_ON_DISK  | 10000    | 500000  | 0       | 0         | 489591
             none of the margin unless tiny         | QUEUES_ON_DISK  | 10001    | 2560000 | 0       | 0         | 0
