@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,13 +23,21 @@ final class CompactedFiles {
     /** Opens the files of the directory. Removes files of a snapshot that was not published. */
     void recover(long snapshotIndex) throws IOException {
         List<CompactedFile> found = new ArrayList<>();
+        List<String> damaged = new ArrayList<>();
         for (String name : parts.disk.list()) {
             long sequence = SegmentHeader.sequenceOf(SegmentHeader.Kind.COMPACTED, name, ".seg");
             if (sequence < 0) {
                 continue;
             }
             nextSequence.accumulateAndGet(sequence + 1, Math::max);
-            CompactedFile file = open(name);
+            CompactedFile file;
+            try {
+                file = open(name);
+            } catch (CorruptLogException | WrongDirectoryException invalid) {
+                parts.reportCorruption(invalid);
+                damaged.add(name);
+                continue;
+            }
             if (file.installedWith > snapshotIndex) {
                 file.segment.delete();
             } else {
@@ -37,6 +46,24 @@ final class CompactedFiles {
             }
         }
         files = List.copyOf(found);
+        for (String name : damaged) {
+            salvage(name);
+        }
+    }
+
+    /** Copies the records of a file without a valid header or summary, within the dry run. They name their queue and IDs themselves. */
+    private void salvage(String name) throws IOException {
+        try (DiskFile file = parts.disk.open(name);
+                CompactedFileWriter copy = newWriter(0)) {
+            var cursor = new SegmentCursor(
+                    file, SegmentHeader.BYTES, file.size(), parts.checksum, CompactedFileWriter.RECORD_BYTES);
+            while (cursor.next() == SegmentCursor.ReadResult.RECORD) {
+                copy.add(cursor.entry().payload());
+            }
+            if (copy.messages() > 0) {
+                add(open(copy.publish()));
+            }
+        }
     }
 
     List<CompactedFile> all() {

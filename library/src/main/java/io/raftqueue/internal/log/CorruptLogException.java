@@ -19,7 +19,8 @@ public final class CorruptLogException extends LogException {
                 path + "/" + file + (offset < 0 ? "" : " at offset " + offset) + " is damaged: " + reason
                         + ". Nothing in it was changed. Keep this directory. If a majority of the other nodes runs, start this"
                         + " node with an empty one: it gets everything from them, while an older copy would lose what was"
-                        + " acknowledged since. Otherwise see \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md",
+                        + " acknowledged since. Otherwise \"queue export\" saves the messages that are intact; see also"
+                        + " \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md",
                 cause);
         this.file = file;
     }

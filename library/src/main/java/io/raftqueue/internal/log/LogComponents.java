@@ -55,7 +55,7 @@ final class LogComponents {
     final SnapshotStore snapshots;
     final long lastTime;
     final @Nullable String discardedTail;
-    private final boolean salvage;
+    final boolean salvage;
     private @Nullable String corruption;
 
     LogComponents(DiskDirectory disk, UUID incarnation, LogOptions options, BodyReader format, Executor background)
@@ -188,7 +188,7 @@ final class LogComponents {
     }
 
     /** Throws the exception, or records it in salvage mode. */
-    void reportCorruption(CorruptLogException error) {
+    void reportCorruption(LogException error) {
         if (!salvage) {
             throw error;
         }

@@ -32,8 +32,7 @@ final class LogRecovery {
     private final Set<String> names = new TreeSet<>();
     private long highestSequence;
     private @Nullable String discardedTail;
-    /** The segment being read, not yet added to the recovered log. */
-    private @Nullable Segment reading;
+    private boolean removedEmptySegment;
 
     /**
      * @param snapshot the newest snapshot
@@ -50,15 +49,11 @@ final class LogRecovery {
 
     void run() throws IOException {
         names.addAll(parts.disk.list());
+        readAll(findSegments());
         try {
-            readAll(findSegments());
             checkComplete();
         } catch (CorruptLogException invalid) {
             parts.reportCorruption(invalid);
-            Segment last = reading;
-            if (last != null && !last.isEmpty() && last.lastIndex() == recovered.last()) {
-                recovered.add(last); // salvages the records before the corruption
-            }
         }
         if (recovered.segments.all().length > 0) {
             makeTailDurable(recovered.segments.active());
@@ -66,43 +61,53 @@ final class LogRecovery {
     }
 
     private void readAll(List<Segment> found) throws IOException {
-        boolean removed = false;
-        for (int i = 0; i < found.size(); i++) {
+        boolean more = true;
+        for (int i = 0; i < found.size() && more; i++) {
             Segment segment = found.get(i);
-            reading = segment;
-            if (recovered.loadSummary(segment, names)) {
-                recovered.add(segment);
-                reading = null;
-                continue;
+            try {
+                more = read(segment, found.subList(i + 1, found.size()));
+            } catch (CorruptLogException invalid) {
+                // A salvage continues. After the snapshot, later segments are rejected in turn, because they leave a
+                // gap.
+                parts.reportCorruption(invalid);
+                if (!segment.isEmpty() && segment.lastIndex() == recovered.last()) {
+                    recovered.add(segment); // the records before the corruption
+                }
             }
-            SegmentCursor end = recovered.scan(segment, parts.state.truncatingFrom());
-            if (atPendingTruncation()) {
-                finishTruncation(segment, end.recordStart(), found.subList(i + 1, found.size()));
-                reading = null;
-                break;
-            }
-            boolean laterSegmentsUsed = anyUsed(found.subList(i + 1, found.size()));
-            if (!isZeroed(segment, end.recordStart())) {
-                checkNeverAcknowledged(segment, end, laterSegmentsUsed);
-                // If the fsync of the zeros fails, the next start finds them in the page cache, but must write them
-                // again.
-                parts.state.beginTruncation(recovered.last() + 1);
-                segment.zero(end.recordStart(), segment.capacity);
-                parts.state.endTruncation();
-                discardedTail = segment.name + " at offset " + end.recordStart() + ", behind entry " + recovered.last()
-                        + "; it was never acknowledged, and a start cuts it off";
-            }
-            if (segment.isEmpty() && laterSegmentsUsed) {
-                segment.delete();
-                removed = true;
-            } else {
-                recovered.add(segment);
-            }
-            reading = null;
         }
-        if (removed) {
+        if (removedEmptySegment) {
             parts.disk.sync();
         }
+    }
+
+    /** Reads a segment, and returns false if it has deleted the later ones. */
+    private boolean read(Segment segment, List<Segment> later) throws IOException {
+        if (recovered.loadSummary(segment, names)) {
+            recovered.add(segment);
+            return true;
+        }
+        SegmentCursor end = recovered.scan(segment, parts.state.truncatingFrom());
+        if (atPendingTruncation()) {
+            finishTruncation(segment, end.recordStart(), later);
+            return false;
+        }
+        boolean laterSegmentsUsed = anyUsed(later);
+        if (!isZeroed(segment, end.recordStart())) {
+            checkNeverAcknowledged(segment, end, laterSegmentsUsed);
+            // If the fsync of the zeros fails, the next start finds them in the page cache, but must write them again.
+            parts.state.beginTruncation(recovered.last() + 1);
+            segment.zero(end.recordStart(), segment.capacity);
+            parts.state.endTruncation();
+            discardedTail = segment.name + " at offset " + end.recordStart() + ", behind entry " + recovered.last()
+                    + "; it was never acknowledged, and a start cuts it off";
+        }
+        if (segment.isEmpty() && laterSegmentsUsed) {
+            segment.delete();
+            removedEmptySegment = true;
+        } else {
+            recovered.add(segment);
+        }
+        return true;
     }
 
     /**
@@ -129,10 +134,14 @@ final class LogRecovery {
                 continue;
             }
             try (DiskFile file = parts.disk.open(name)) {
-                long capacity = SegmentHeader.check(
-                                SegmentHeader.Kind.LOG, parts.disk, file, parts.incarnation, parts.checksum)
-                        .capacity();
-                found.add(new Segment(parts.disk, name, sequence, capacity));
+                try {
+                    SegmentHeader.check(SegmentHeader.Kind.LOG, parts.disk, file, parts.incarnation, parts.checksum);
+                } catch (CorruptLogException | WrongDirectoryException invalid) {
+                    parts.reportCorruption(invalid); // a salvage relies on the checksums of the records
+                }
+                if (file.size() >= SegmentHeader.BYTES) {
+                    found.add(new Segment(parts.disk, name, sequence, file.size()));
+                }
             }
         }
         return found;

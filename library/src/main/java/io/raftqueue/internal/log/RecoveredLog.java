@@ -59,6 +59,9 @@ final class RecoveredLog {
         if (!names.contains(name)) {
             return false;
         }
+        if (parts.salvage && SegmentSummary.correctFlippedBit(parts.disk, name, parts.checksum)) {
+            parts.reportCorruption(new CorruptLogException(parts.disk, name, -1, "one bit is flipped"));
+        }
         TermIndex segmentTerms = new TermIndex();
         InternalIndex segmentInternal = new InternalIndex();
         RunTable.Region runs;
@@ -86,7 +89,7 @@ final class RecoveredLog {
         SegmentCursor cursor =
                 new SegmentCursor(segment.file(), SegmentHeader.BYTES, segment.capacity, parts.checksum, (int)
                         Math.min(SCAN_BUFFER, segment.capacity));
-        while (cursor.next() == SegmentCursor.ReadResult.RECORD) {
+        while (nextIntact(segment, cursor)) {
             Entry entry = cursor.entry();
             if (truncateFrom > 0 && entry.index() >= truncateFrom) {
                 return cursor;
@@ -108,6 +111,26 @@ final class RecoveredLog {
                     parts.disk, SegmentSummary.fileName(segment), -1, "it is missing or cannot be read");
         }
         return cursor;
+    }
+
+    /** Moves to the next record. A salvage skips damaged ones that the snapshot covers, because no replay needs them. */
+    private boolean nextIntact(Segment segment, SegmentCursor cursor) throws IOException {
+        SegmentCursor.ReadResult found = cursor.next();
+        while (found == SegmentCursor.ReadResult.BROKEN && parts.salvage && last() < snapshotIndex) {
+            String reason = cursor.failureReason();
+            if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
+                    || cursor.header().index() > snapshotIndex) {
+                return false;
+            }
+            checkOrder(segment, cursor.recordStart(), cursor.header().index(), lastTerm, segment.isEmpty());
+            last = cursor.header().index();
+            parts.reportCorruption(
+                    corruption(segment, cursor.recordStart(), "entry " + last + " is broken (" + reason + ")"));
+            segment.recordAppend(last, cursor.recordBytes());
+            parts.terms.add(last, lastTerm);
+            found = cursor.next();
+        }
+        return found == SegmentCursor.ReadResult.RECORD;
     }
 
     private void checkOrder(Segment segment, long offset, long index, long term, boolean firstOfSegment) {

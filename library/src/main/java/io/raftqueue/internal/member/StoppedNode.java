@@ -108,7 +108,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source,
             }
             String damage = replica.damage();
             if (damage != null) {
-                missing.add("any data after the corruption: " + damage);
+                missing.add("possibly other data, because " + damage);
             }
             return missing;
         }
