@@ -94,7 +94,7 @@ final class AvailabilityMonitor
         if (last == null || timer.isShutdown()) {
             return;
         }
-        boolean up = report.status() == QueueHealth.Status.UP;
+        boolean up = report.status() == QueueHealth.Status.UP && !health.isSubscribing();
         boolean accepting = last.getState() == ReadinessState.ACCEPTING_TRAFFIC;
         if (accepting && !up) {
             LOG.info("the application refuses traffic until RaftQueue is ready: {}", report.details());

@@ -54,6 +54,11 @@ final class QueueHealth {
         return provider instanceof RaftNode node && node.status().failed();
     }
 
+    /** Whether this instance would still miss events, because it has not yet asked the cluster for its subscriptions. */
+    boolean isSubscribing() {
+        return configurer.isSubscribing();
+    }
+
     /** Reads a node's local state, or makes one request for a client. */
     Report check() {
         Map<String, Object> details = new LinkedHashMap<>();

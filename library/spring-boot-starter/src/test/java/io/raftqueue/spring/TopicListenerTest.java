@@ -26,6 +26,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
@@ -281,6 +284,36 @@ class TopicListenerTest {
         }
     }
 
+    /** A rollout goes on once an instance is ready, and from then on its version must miss no event. */
+    @Test
+    void readinessWaitsForTheSubscription() {
+        var answer = new CompletableFuture<Void>();
+        MethodInterceptor gate = call -> {
+            if (call.getMethod().getName().equals("addSubscription")) {
+                answer.join();
+            }
+            return call.proceed();
+        };
+        MethodInterceptor gatedQueues = call -> call.getMethod().getName().equals("queue")
+                ? intercepted(RaftQueue.class, call.proceed(), gate)
+                : call.proceed();
+        var application = applications.start(
+                List.of(Billing.class, StarterOnly.class),
+                beans -> beans.getBeanFactory()
+                        .registerSingleton("node", intercepted(QueueProvider.class, node, gatedQueues)),
+                "raftqueue.readiness=true",
+                "raftqueue.timeout=50ms");
+        var availability = application.getBean(ApplicationAvailability.class);
+        try {
+            await().until(() -> availability.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+        } finally {
+            answer.complete(null);
+        }
+
+        await().until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+        assertThat(subscriptions()).hasSize(1);
+    }
+
     /** The node stands for a cluster in a rolling upgrade, which serves everything but subscriptions. */
     @Test
     void untilTheUpgradeOnlyTheTopicWaits() throws Exception {
@@ -308,6 +341,9 @@ class TopicListenerTest {
         assertThat(application.getBean(QueueListeners.class).workers("orders"))
                 .as("a lease would put the topic in use")
                 .isEmpty();
+        assertThat(application.getBean(QueueHealth.class).isSubscribing())
+                .as("the rollout must go on")
+                .isFalse();
         assertThat(health(application))
                 .isEqualTo(new QueueHealth.Report(
                         QueueHealth.Status.UP,

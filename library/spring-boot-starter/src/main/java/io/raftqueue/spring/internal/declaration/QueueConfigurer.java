@@ -105,6 +105,9 @@ public final class QueueConfigurer
         /** How long its last successful comparison took. */
         volatile long comparisonNanos;
 
+        /** Whether an attempt to apply the declaration has ended, with any result. */
+        volatile boolean attempted;
+
         Change(Declaration declaration, String... prerequisites) {
             this.declaration = declaration;
             this.prerequisites = List.of(prerequisites);
@@ -154,6 +157,8 @@ public final class QueueConfigurer
                     LOG.error("{} was refused, and will be retried: {}", declaration, e.getMessage());
                 }
                 refusal = e;
+            } finally {
+                attempted = true;
             }
             if (answeredIn != epoch) {
                 answeredIn = epoch;
@@ -406,6 +411,11 @@ public final class QueueConfigurer
     /** Returns the reasons why subscriptions were refused, by {@linkplain ListenerSubscription#name name}. */
     public Map<String, String> refusedSubscriptions() {
         return reasons(subscriptions.values().stream().flatMap(List::stream));
+    }
+
+    /** Whether the first attempt to apply some subscription has not ended yet. */
+    public boolean isSubscribing() {
+        return subscriptions.values().stream().flatMap(List::stream).anyMatch(change -> !change.attempted);
     }
 
     /** Returns the names of the subscriptions that the cluster has neither applied nor refused yet. */
