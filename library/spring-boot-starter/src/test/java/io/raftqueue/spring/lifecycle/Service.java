@@ -8,6 +8,9 @@ import io.raftqueue.spring.lifecycle.Journal.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import static org.awaitility.Awaitility.await;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -56,6 +59,8 @@ class Service {
     public static void main(String[] arguments) throws InterruptedException {
         var context = SpringApplication.run(Service.class, arguments);
         context.getBean(RaftNode.class).awaitReady(Platform.TIMEOUT);
+        var availability = context.getBean(ApplicationAvailability.class);
+        await().atMost(Platform.TIMEOUT).until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
         context.getBean(Service.class).log(Kind.READY, "", "");
         context.getBean(Traffic.class).admit();
     }

@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
 public final class Threads {
     private static final Duration GRACE = Duration.ofSeconds(2);
 
+    /** Outlasts a failover, and the several commits of one task on a busy machine. */
+    private static final Duration TASK_GRACE = Duration.ofSeconds(5);
+
     /** The requests of concurrent tasks share round trips and log writes. */
     private static final int MAX_CONCURRENT_TASKS = 64;
 
@@ -28,7 +31,7 @@ public final class Threads {
     }
 
     /**
-     * Runs the tasks concurrently, and waits until all have ended, or none has for two seconds. The rest are then interrupted or
+     * Runs the tasks concurrently, and waits until all have ended, or none has for five seconds. The rest are then interrupted or
      * dropped.
      *
      * @return the number of tasks that have not ended
@@ -48,7 +51,7 @@ public final class Threads {
                     }
                 });
             }
-            while (remaining > 0 && ended.tryAcquire(GRACE.toMillis(), TimeUnit.MILLISECONDS)) {
+            while (remaining > 0 && ended.tryAcquire(TASK_GRACE.toMillis(), TimeUnit.MILLISECONDS)) {
                 remaining--;
             }
         } catch (InterruptedException e) {
