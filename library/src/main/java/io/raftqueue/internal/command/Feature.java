@@ -69,7 +69,9 @@ public enum Feature {
     ERROR_CAUSES(CommandCodec.LEVEL_10),
 
     /** A client decodes an outcome that says that its leased message was cancelled. */
-    VISIBLE_CANCELLATIONS(CommandCodec.LEVEL_11);
+    VISIBLE_CANCELLATIONS(CommandCodec.LEVEL_11),
+    /** A member tells the others when it is closing. */
+    MEMBER_STATES(CommandCodec.LEVEL_11);
 
     private final int level;
 

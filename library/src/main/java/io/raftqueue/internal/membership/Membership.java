@@ -6,7 +6,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.backend.WorkerActivity;
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -161,7 +161,7 @@ public final class Membership {
         @Override
         public boolean isOlder(Member member) {
             int level = formats.lastKnown(member);
-            return level > 0 && level < CommandCodec.LEVEL_11;
+            return level > 0 && !Feature.MEMBER_STATES.isIn(level);
         }
 
         @Override

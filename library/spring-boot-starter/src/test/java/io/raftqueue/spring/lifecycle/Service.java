@@ -1,5 +1,7 @@
 package io.raftqueue.spring.lifecycle;
 
+import static org.awaitility.Awaitility.await;
+
 import io.raftqueue.Delivery;
 import io.raftqueue.RaftNode;
 import io.raftqueue.spring.QueueListener;
@@ -8,14 +10,13 @@ import io.raftqueue.spring.lifecycle.Journal.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
-import static org.awaitility.Awaitility.await;
-import org.springframework.boot.availability.ApplicationAvailability;
-import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
@@ -60,7 +61,8 @@ class Service {
         var context = SpringApplication.run(Service.class, arguments);
         context.getBean(RaftNode.class).awaitReady(Platform.TIMEOUT);
         var availability = context.getBean(ApplicationAvailability.class);
-        await().atMost(Platform.TIMEOUT).until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+        await().atMost(Platform.TIMEOUT)
+                .until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
         context.getBean(Service.class).log(Kind.READY, "", "");
         context.getBean(Traffic.class).admit();
     }
