@@ -291,11 +291,11 @@ public final class ConnectionPool implements AutoCloseable {
     /** Schedules eviction only while there are idle connections, so that an unclosed pool can be garbage collected. */
     private void scheduleEviction() {
         if (!evictionScheduled.get() && !(idle.isEmpty() && standbys.isEmpty()) && !evictionScheduled.getAndSet(true)) {
-            var unused = timer.schedule(this::closeIdle, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
+            var unused = timer.schedule(this::closeExpired, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void closeIdle() {
+    private void closeExpired() {
         for (Idle entry : List.copyOf(idle)) {
             if (clock.nanoTime() - entry.since() > IDLE_NANOS && idle.remove(entry)) {
                 discard(entry.connection());
@@ -319,6 +319,11 @@ public final class ConnectionPool implements AutoCloseable {
         if (failed != null) {
             addresses.failed(failed);
         }
+        closeIdle();
+    }
+
+    /** Closes the connections that carry no request, so that the next requests open new ones. Never blocks. */
+    public void closeIdle() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
         }

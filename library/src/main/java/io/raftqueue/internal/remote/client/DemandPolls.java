@@ -50,6 +50,9 @@ final class DemandPolls {
     /** The caller of a refused demand checks its queue after this time, and states the demand again. */
     private static final long RETRY_DELAY_MILLIS = 1_000;
 
+    /** A heartbeat is late after this time and a round trip. */
+    private static final long LATE_HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(Demands.HEARTBEAT_MILLIS + 750);
+
     private static final long FRUGAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final Result NOTHING = new Result.Leased(0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -73,6 +76,12 @@ final class DemandPolls {
         final int server = servers.current();
         final ClusterBinding.Epoch epoch = servers.binding.epoch();
         final Set<Exchange> inFlight = new HashSet<>();
+
+        /** The polls in flight that last {@link Demands#HEARTBEAT_MILLIS}. */
+        final Set<Exchange> heartbeats = new HashSet<>();
+
+        /** Whether a heartbeat was late at the last tick. */
+        boolean late;
 
         /** Whether a thread is about to take the next poll. Demands that are added until then share it. */
         boolean starting;
@@ -218,12 +227,27 @@ final class DemandPolls {
 
     private synchronized void tick() {
         ticking = false;
-        if (current != null
-                && current.demands.tick(
-                        servers.clock.nanoTime(), current.inFlight.stream().anyMatch(poll -> poll.downloading))) {
-            servers.failOver(current.server);
+        if (current != null) {
+            checkHeartbeats(current, servers.clock.nanoTime());
         }
         advance();
+    }
+
+    /**
+     * Behind a load balancer, idle connections may lead to a silent node. They are closed a second before the failover, or a
+     * request that has just taken one would hold up the restated demands for its whole timeout.
+     */
+    @GuardedBy("this")
+    private void checkHeartbeats(Generation generation, long now) {
+        long patience = LATE_HEARTBEAT_NANOS + servers.roundTrips.nanos();
+        boolean late =
+                generation.heartbeats.stream().anyMatch(poll -> !poll.downloading && now - poll.startedAt > patience);
+        if (generation.demands.tick(now, generation.inFlight.stream().anyMatch(poll -> poll.downloading))) {
+            servers.failOver(generation.server);
+        } else if (late && !generation.late) {
+            servers.closeIdleConnections(generation.server);
+        }
+        generation.late = late;
     }
 
     /** Ends all demands without a write to the log. */
@@ -280,6 +304,9 @@ final class DemandPolls {
                 return;
             }
             generation.inFlight.add(exchange);
+            if (poll.request().waitMillis() == Demands.HEARTBEAT_MILLIS) {
+                generation.heartbeats.add(exchange);
+            }
             advance();
         }
         try {
@@ -290,6 +317,7 @@ final class DemandPolls {
         } finally {
             synchronized (this) {
                 generation.inFlight.remove(exchange);
+                generation.heartbeats.remove(exchange);
                 advance(); // only now, so that the next poll carries the demands that the callers have just added
             }
         }

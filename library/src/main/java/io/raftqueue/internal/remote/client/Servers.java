@@ -168,6 +168,11 @@ final class Servers implements AutoCloseable {
         servers.get(index).connections.rotate();
     }
 
+    /** See {@link ConnectionPool#closeIdle}. */
+    void closeIdleConnections(int index) {
+        servers.get(index).connections.closeIdle();
+    }
+
     boolean canResolve() {
         return servers.stream().anyMatch(Server::canResolve);
     }

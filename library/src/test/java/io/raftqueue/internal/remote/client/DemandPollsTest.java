@@ -164,6 +164,37 @@ class DemandPollsTest extends ScriptedClientFixture {
         assertThat(leased.get()).isEqualTo(NOTHING);
     }
 
+    /**
+     * Behind a load balancer, an idle connection may lead to the silent node. A request that took it just before the failover would
+     * hold up the restated demands for its whole timeout.
+     */
+    @Test
+    void idleConnectionsAreClosedOnceWhenAHeartbeatIsLate() throws Exception {
+        awaitLease();
+        first.next(AwaitDemand.class)
+                .report(new DemandReport(5, 1, State.ATTENDED, List.of(), List.of(), Map.of()), List.of());
+        first.next(AwaitDemand.class);
+        int idle = connectionOfNextRequest();
+
+        clock.advance(ofSeconds(2));
+        assertThat(connectionOfNextRequest()).as("over a slow link").isEqualTo(idle);
+
+        clock.advance(ofMillis(500));
+        int replacement = connectionOfNextRequest();
+        assertThat(replacement).isNotEqualTo(idle);
+
+        clock.advance(ofMillis(500));
+        assertThat(connectionOfNextRequest()).isEqualTo(replacement);
+    }
+
+    private int connectionOfNextRequest() throws Exception {
+        var read = client.readBarrier(deadline);
+        var request = first.next(ClientRequest.GetStats.class);
+        request.respond();
+        read.get();
+        return request.connection;
+    }
+
     /** A copy of the poll may have leased on the table's node, which only a poll with the same number can find out. */
     @Test
     void pollThatMissedItsTableIsRepeatedUnderItsNumber() throws Exception {

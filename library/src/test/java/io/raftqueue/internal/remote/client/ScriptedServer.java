@@ -27,10 +27,15 @@ final class ScriptedServer implements AutoCloseable {
         final R request;
         final ClientRequest.Envelope envelope;
         final String http;
+
+        /** The number of the connection, counted from 0 in the order of acceptance. */
+        final int connection;
+
         private final CompletableFuture<byte[]> response = new CompletableFuture<>();
 
         @SuppressWarnings("unchecked") // next() checks the type
-        private Received(byte[] bytes) {
+        private Received(int connection, byte[] bytes) {
+            this.connection = connection;
             envelope = ClientRequest.decode(StubServer.bodyOf(bytes));
             request = (R) envelope.request();
             http = new String(bytes, ISO_8859_1);
@@ -78,7 +83,7 @@ final class ScriptedServer implements AutoCloseable {
     private final BlockingQueue<Received<?>> received = new LinkedBlockingQueue<>();
     private final CompletableFuture<byte[]> closed = new CompletableFuture<>();
     private final StubServer server = StubServer.withRule((connection, bytes) -> {
-        Received<?> request = new Received<>(bytes);
+        Received<?> request = new Received<>(connection, bytes);
         received.add(request);
         return request.response.applyToEither(closed, response -> response).join();
     });
