@@ -114,7 +114,7 @@ final class OutcomePolls {
             return null;
         }
         int epoch = calls.get(0).epoch;
-        long now = TimeUnit.NANOSECONDS.toMillis(servers.clock.nanoTime() - startedAt);
+        long now = elapsedMillis();
         long endsAt = waitMillis == 0 ? now : nextEnd(now, free);
         var poll = new Poll(
                 new Exchange(epoch == ANY_EPOCH ? null : new ClusterBinding.Epoch(epoch, null), servers.clock),
@@ -125,7 +125,11 @@ final class OutcomePolls {
         return poll;
     }
 
-    /** Returns when a poll ends that takes one of this many free places. Each duration divides the longer ones. */
+    private long elapsedMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(servers.clock.nanoTime() - startedAt);
+    }
+
+    /** Returns the end of a poll that starts now, while {@code free} polls may still start. Each duration divides the longer ones. */
     private long nextEnd(long now, int free) {
         long shortest = waitMillis / (long) Math.pow(SHORTENING, SPARE_POLLS - 1);
         long duration = shortest * (long) Math.pow(SHORTENING, Math.min(free, SPARE_POLLS) - 1);
@@ -152,11 +156,15 @@ final class OutcomePolls {
         return response.failures().isEmpty() && outcomesOf(response).isEmpty();
     }
 
-    /** Returns false if the calls of a poll that has ended should wait for those of another, which is about to end too. */
+    /**
+     * Returns false if the calls of a poll that has ended should wait for those of another, whose response is under way. Over a
+     * slow link, that includes the polls that have ended while this response travelled.
+     */
     private synchronized boolean requeue(Poll poll, boolean timedOut) {
         polls.removeIf(other -> other.exchange.equals(poll.exchange));
         pending.addAll(poll.calls);
-        return !timedOut || polls.stream().noneMatch(other -> other.endsAt == poll.endsAt);
+        long latest = Math.max(poll.endsAt, elapsedMillis());
+        return !timedOut || polls.stream().noneMatch(other -> other.endsAt >= poll.endsAt && other.endsAt <= latest);
     }
 
     private static List<StoredOutcome> outcomesOf(ProtocolResponse response) {

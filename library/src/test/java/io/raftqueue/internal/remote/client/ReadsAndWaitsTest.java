@@ -236,6 +236,24 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         assertThat(merged.waitMillis()).isEqualTo(92);
     }
 
+    /** Each response takes longer than the shortest poll lasts, so two such polls would never end at the same time. */
+    @Test
+    void pollsForOutcomesMergeOverASlowLink() throws Exception {
+        List<ScriptedServer.Received<GetOutcomes>> polls = new ArrayList<>();
+        for (int id = 1; id <= 4; id++) {
+            client.awaitOutcome(new OutcomeLookup("q", id), 1);
+            polls.add(first.next(GetOutcomes.class));
+        }
+
+        clock.advance(ofMillis(300));
+        polls.get(3).respond(outcomes());
+        polls.get(2).respond(outcomes());
+
+        assertThat(first.next(GetOutcomes.class).request.lookups())
+                .map(OutcomeLookup::id)
+                .containsExactlyInAnyOrder(3L, 4L);
+    }
+
     /** Starts as many waits as get a poll of their own, and returns the last poll. */
     private ScriptedServer.Received<GetOutcomes> occupyOutcomePolls() throws InterruptedException {
         ScriptedServer.Received<GetOutcomes> last = null;
