@@ -90,6 +90,19 @@ class UnsettledMessagesTest {
     }
 
     @Test
+    void smallMessageDoesNotWaitBecauseItsPredecessorWasLarge() {
+        var handled = new AtomicInteger();
+        queue("mixed").send(new byte[LARGE]);
+        queue("mixed").subscribe(1, delivery -> handled.incrementAndGet());
+        await().until(() -> handled.get() == 1 && leased() == 0);
+        occupyTheMemory(WorkerOptions.of(1));
+
+        queue("mixed").send(new byte[LARGE * 6 / 10]);
+
+        await().until(() -> handled.get() == 2);
+    }
+
+    @Test
     void hungHandlersStopCountingWithTheirLeases() {
         occupyTheMemory(WorkerOptions.of(1).maxRun(Duration.ofSeconds(5)));
 

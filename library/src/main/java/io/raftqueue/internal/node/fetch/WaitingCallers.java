@@ -340,12 +340,17 @@ final class WaitingCallers {
         track(fetch, outside);
     }
 
-    /** The stats have only the average size, which hides a series of large messages among many small ones. */
+    /**
+     * Whether the next fetch may return large messages. The average size alone would hide a series of them among many small ones,
+     * so the last fetch counts too, unless all messages of the queue together are smaller than a large one.
+     */
     @GuardedBy("this")
     private boolean expectsLarge() {
         ReplicatedQueueStats stats = consumers.backend.cachedQueueStats(queue);
-        return fetchedLarge
-                || (stats != null && stats.bytes() / Math.max(1, stats.liveMessages()) >= FetchedBytes.LARGE_BYTES);
+        if (stats == null || stats.liveMessages() == 0) {
+            return fetchedLarge;
+        }
+        return (fetchedLarge ? stats.bytes() : stats.bytes() / stats.liveMessages()) >= FetchedBytes.LARGE_BYTES;
     }
 
     /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
