@@ -438,6 +438,20 @@ class AccessTest {
         }
     }
 
+    /** Behind a proxy, all teams have one address, and a worker without its role is refused every second. */
+    @Test
+    void refusalsOfOneClientDoNotHideThoseOfAnotherAtTheSameAddress() throws IOException {
+        String shop = token("shop", "send");
+        serve();
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            request(null, "POST /queues/orders/lease", "");
+            request(shop, "DELETE /queues/orders/messages", null);
+
+            assertThat(audit.drain())
+                    .contains("INFO shop from 127.0.0.1: refused with 403: DELETE /queues/orders/messages");
+        }
+    }
+
     private RawHttp.RawResponse longPoll(String token, String verb) {
         try {
             return request(token, "POST /queues/orders/" + verb + "?wait=60s", "");

@@ -18,6 +18,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Unsubscribe;
+import io.raftqueue.internal.text.Causes;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -157,10 +158,16 @@ public final class CommandChecks {
         }
         return result.whenComplete((applied, failure) -> {
             if (!(failure instanceof NotAllowedException)) {
-                permissions.audit(
-                        describe(command) + (failure != null || applied instanceof Result.Refused ? " failed" : ""));
+                permissions.audit(describe(command) + describeOutcome(applied, failure));
             }
         });
+    }
+
+    private static String describeOutcome(@Nullable Result applied, @Nullable Throwable failure) {
+        if (failure != null && ClientFailure.of(Causes.unwrap(failure)).kind() == ClientFailure.Kind.UNKNOWN) {
+            return " outcome unknown";
+        }
+        return failure != null || applied instanceof Result.Refused ? " failed" : "";
     }
 
     private static String describe(Command command) {

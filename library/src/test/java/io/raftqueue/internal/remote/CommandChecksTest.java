@@ -1,10 +1,14 @@
 package io.raftqueue.internal.remote;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.MessageBody;
@@ -12,11 +16,14 @@ import io.raftqueue.internal.text.ErrorText;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** A server does not rely on a client to limit headers, keys and errors. */
+/** A server does not rely on a client to limit headers, keys and errors, and audits its commands with their outcome. */
 class CommandChecksTest {
     private static final int MIB = 1 << 20;
     private static final String HUGE = "x".repeat(MIB);
@@ -52,6 +59,31 @@ class CommandChecksTest {
     void theLongestErrorIsAcceptedWhateverTheLimitForPayloads() {
         assertThatCode(() -> check(reject("\u20ac".repeat(ErrorText.MAX_LENGTH)), 1_024))
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void theAuditLogDoesNotCallAPurgeFailedThatMayHaveBeenApplied() {
+        assertThat(auditOfPurge(new NoLeaderException("not applied"))).containsExactly("Purge q failed");
+        assertThat(auditOfPurge(new OutcomeUnknownException("timed out"))).containsExactly("Purge q outcome unknown");
+        assertThat(auditOfPurge(new CompletionException(new OutcomeUnknownException("timed out"))))
+                .containsExactly("Purge q outcome unknown");
+    }
+
+    private static List<String> auditOfPurge(RuntimeException failure) {
+        List<String> lines = new ArrayList<>();
+        var unused = CommandChecks.audited(
+                new Command.Purge("q"), CompletableFuture.failedFuture(failure), new ClientPermissions() {
+                    @Override
+                    public boolean allows(ClientRole role, String queue) {
+                        return true;
+                    }
+
+                    @Override
+                    public void audit(String action) {
+                        lines.add(action);
+                    }
+                });
+        return lines;
     }
 
     private static Command reject(String error) {

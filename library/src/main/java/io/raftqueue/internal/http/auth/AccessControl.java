@@ -196,10 +196,12 @@ public final class AccessControl {
         auditRefusal(call, FORBIDDEN, inSummary ? "" : " (needs role " + role.word() + " for queue " + queue + ")");
     }
 
+    /** Each client has its own rate limit, because behind a proxy all have the same address. */
     private void auditRefusal(AuthContext call, int status, String reason) {
-        if (rejectionLog.tryAcquire(call.peer())) {
+        String client = call.principal().name();
+        if (rejectionLog.tryAcquire(client + " " + call.peer())) {
             // Omit the query, which may contain an error text and thus part of a message.
-            Audit.log(call.principal().name(), call.peer(), "refused with " + status + ": " + call.summary() + reason);
+            Audit.log(client, call.peer(), "refused with " + status + ": " + call.summary() + reason);
         }
     }
 
