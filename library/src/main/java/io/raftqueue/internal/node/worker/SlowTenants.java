@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Objects;
@@ -13,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * numbers of leases. Those of a slow tenant all end up in handlers, while most of the others only wait in the buffer.
  *
  * <p>So little is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
- * the handlers for one tenant, unless its last handler was quick and it has had the worker to itself for a while. Other
- * tenants' messages go ahead of those that must wait.
+ * the handlers for one tenant, unless its last handler was quick and it has had the worker to itself for a while. Beyond that
+ * half, the tenants that may be slow get one handler each and one more together, as the queue intends. Other tenants' messages
+ * go ahead of those that must wait.
  *
  * @param <M> the message type
  */
@@ -93,9 +95,9 @@ final class SlowTenants<M extends HeldMessage> {
 
     /** Returns the first invocation, after letting another tenant's go ahead if it is beyond its tenant's share. */
     @Nullable
-    Invocation<M> next(int concurrency) {
+    Invocation<M> next(int concurrency, long now) {
         Invocation<M> first = buffer.first();
-        if (first == null || !exceedsShare(first, concurrency)) {
+        if (first == null || !exceedsShare(first, concurrency, now)) {
             return first;
         }
         buffer.promote(other -> !Objects.equals(first.tenant, other.tenant));
@@ -104,22 +106,45 @@ final class SlowTenants<M extends HeldMessage> {
 
     /** Returns which invocations to release instead of starting this one, or null if it may start. */
     @Nullable
-    Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency) {
-        return exceedsShare(first, concurrency)
+    Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency, long now) {
+        return exceedsShare(first, concurrency, now)
                 ? invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant)
                 : lastHandler.refuse(first, concurrency);
     }
 
-    private boolean exceedsShare(Invocation<M> first, int concurrency) {
+    private boolean exceedsShare(Invocation<M> first, int concurrency, long now) {
         int half = (concurrency + 1) / 2;
         if (!first.prefetched || !prefetch.isAutomatic() || tasks.running().size() < half) {
             return false;
         }
         String tenant = first.tenant;
+        if (tenant != null && first.messages.size() == 1 && exceedsJointShare(tenant, half, now)) {
+            return true;
+        }
         boolean unproven = tenant != null && !quick.contains(tenant);
         boolean competes = !Objects.equals(tenant, lastTenant) || (contested && streak < 2L * concurrency);
         return (unproven || (competes && first.messages.size() == 1)) // a batch may mix tenants
                 && count(running -> Objects.equals(tenant, running.tenant)) >= half;
+    }
+
+    /** Whether this tenant may be slow, such tenants occupy half of the handlers, and one of them already has two. */
+    private boolean exceedsJointShare(String tenant, int half, long now) {
+        if (count(running -> tenant.equals(running.tenant) && mayBeSlow(running, now)) == 0) {
+            return false;
+        }
+        Set<String> holders = new HashSet<>();
+        for (Task<M> task : tasks.running()) {
+            Invocation<M> running = task.invocation();
+            if (running.tenant != null && running.state != Invocation.State.RETURNED && mayBeSlow(running, now)) {
+                holders.add(running.tenant);
+            }
+        }
+        int occupied = count(running -> holders.contains(running.tenant));
+        return occupied >= half && occupied > holders.size();
+    }
+
+    private boolean mayBeSlow(Invocation<M> running, long now) {
+        return !quick.contains(running.tenant) || prefetch.isOutlier(now - running.startedAt);
     }
 
     /** Counts the handlers that have not returned. */

@@ -670,10 +670,12 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Returns the first invocation, after releasing those that are out of turn, cancelled, or beyond a tenant's share. */
     private @Nullable Invocation<M> firstIntact(long now) {
-        for (Invocation<M> first = tenants.next(concurrency); first != null; first = tenants.next(concurrency)) {
+        for (Invocation<M> first = tenants.next(concurrency, now);
+                first != null;
+                first = tenants.next(concurrency, now)) {
             Predicate<Invocation<M>> unfit = first.hasStaleMessageOfRun() || first.hasCancelledMessage()
                     ? first::equals
-                    : tenants.surplus(first, concurrency);
+                    : tenants.surplus(first, concurrency, now);
             if (unfit == null) {
                 return first;
             }

@@ -70,6 +70,37 @@ class SlowTenantsTest {
         assertThat(worker.actions()).containsExactly("release " + (first + 2) + " " + (first + 3) + " " + (first + 4));
     }
 
+    /** The queue counts the prefetched messages of quick tenants as busy handlers, and so it offers as many of each slow one. */
+    @Test
+    void severalUnknownTenantsGetOneHandlerEachAndOneMoreTogether() {
+        receiveOneOfEach("a", "b", "a", "b", "quick");
+
+        assertThat(startHandlers()).flatMap(ScriptedWorker::handled).containsExactly(101L, 102L, 103L, 105L);
+    }
+
+    @Test
+    void soDoTenantsThatWereQuickUntilTheirRunningJobs() {
+        receiveOneOfEach("a", "b");
+        startHandlers().forEach(worker::succeed);
+        worker.confirm();
+        receiveOneOfEach("a", "b");
+        startHandlers();
+        worker.pass(Duration.ofMillis(50));
+
+        receiveOneOfEach("a", "b", "quick");
+
+        assertThat(startHandlers()).flatMap(ScriptedWorker::handled).containsExactly(105L, 107L);
+    }
+
+    /** Answers a request with messages whose IDs continue from 101. */
+    private void receiveOneOfEach(String... tenants) {
+        long first = Math.max(lastId, 100) + 1;
+        lastId = first + tenants.length - 1;
+        List<Message> messages = worker.messages(first, lastId);
+        messages.forEach(message -> message.tenant = tenants[(int) (message.id - first)]);
+        worker.receive(messages);
+    }
+
     @Test
     void thoseOfAQuickTenantGetAll() {
         receive("quick", 5);
