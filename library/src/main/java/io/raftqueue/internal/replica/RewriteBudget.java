@@ -57,8 +57,9 @@ final class RewriteBudget {
         reclaimed += freed;
         unmeasured = written + (checks == disk.checks() ? unmeasured : 0);
         checks = disk.checks();
-        // The next segment is allocated at once, and should not reach the watermark either.
-        long plenty = diskSpace.aboveWatermark() - log.options().segmentBytes() - maxAhead();
+        // Small queues should still send afterwards: one segment is allocated at once, and another is left for the
+        // entries of consumers.
+        long plenty = diskSpace.aboveWatermark() - 2L * log.options().segmentBytes() - maxAhead();
         ahead = plenty > 0 ? 0 : Math.max(0, ahead + written - freed);
         long allowed = Math.max(plenty, Math.min(maxAhead() - ahead, log.maxSmallEntryBytes() / 4));
         return Math.min(allowed, disk.spaceForMaintenance() - unmeasured);
