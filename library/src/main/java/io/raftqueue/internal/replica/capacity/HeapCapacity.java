@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 public final class HeapCapacity implements AutoCloseable {
     private static final long MESSAGE_BYTES = Growth.MESSAGE_BYTES;
 
-    /** What the lease reserve sets aside for one message, which may fail and get an error text. */
+    /** What the lease reserve holds for one message, which may fail and get an error text. */
     private static final int RESERVED_LEASE_BYTES = 48;
 
     private static final int MAX_RESERVED_LEASES = 1_000;
@@ -59,7 +59,7 @@ public final class HeapCapacity implements AutoCloseable {
     /** Records free their heap by the page, so forgetting fewer would often free nothing. */
     private static final int MIN_FORGOTTEN_RECORDS = 128;
 
-    /** The limits of large queues are lowered to leave this part of the heap to small ones, beside what is set aside. */
+    /** The limits of large queues are lowered to leave this part of the heap to small ones, beside what is earmarked. */
     private static final int MIN_RESERVE_DIVISOR = 32;
 
     /** The limit for outcomes changes in this many steps, because each change is a log entry. */

@@ -10,7 +10,7 @@ import java.util.List;
  * <p>A user may grow while it holds at most <i>factor</i> times the free space that it may use. So the largest user stops
  * first, and leaves 1/(factor + 1) of what it found. That alone would let thousands of equal users leave nothing, so two
  * parts of the free space are withheld: the <i>margin</i>, which is 1/64 of the capacity, and what the resource has
- * {@linkplain Pool#setAside set aside}. The tiers open these parts to ever smaller users. A user gets the most that any
+ * {@linkplain Pool#earmarked earmarked} for growth that is not admitted. The tiers open these parts to ever smaller users. A user gets the most that any
  * tier gives it, so users are refused from the top row to the bottom row:
  *
  * <pre>
@@ -23,7 +23,7 @@ import java.util.List;
  * HALF_OF_MARGIN   a tiny user         also half of the margin                     x
  * MARGIN_IN_STEPS  a tiny user         also the margin, in small requests          x
  * WHOLE_MARGIN     a tiny user         also the margin                                   x     x
- * SET_ASIDE        one that stays tiny also the margin and what is set aside       x     x
+ * EARMARKED        one that stays tiny also the margin and what is earmarked       x     x
  * BESIDE_RECORDS   anyone              SHARE to MARGIN_IN_STEPS on 1/8 of the      x
  *                                      heap, as if no retry records existed
  *
@@ -46,9 +46,9 @@ enum ShareRule {
             Tier.SHARE,
             Tier.HALF_OF_MARGIN,
             Tier.MARGIN_IN_STEPS,
-            Tier.SET_ASIDE,
+            Tier.EARMARKED,
             Tier.BESIDE_RECORDS),
-    QUEUES_ON_DISK(48, Tier.SHARE, Tier.WHOLE_MARGIN, Tier.SET_ASIDE),
+    QUEUES_ON_DISK(48, Tier.SHARE, Tier.WHOLE_MARGIN, Tier.EARMARKED),
     TENANTS_ON_HEAP(8, Tier.SHARE, Tier.WHOLE_MARGIN),
     TENANTS_ON_DISK(48, Tier.SHARE, Tier.WHOLE_MARGIN);
 
@@ -89,7 +89,7 @@ enum ShareRule {
         MARGIN_IN_STEPS,
         /** Without steps, because a sender cannot split one large message. */
         WHOLE_MARGIN,
-        SET_ASIDE,
+        EARMARKED,
         /** The records that make retries safe grow without admission, and must not take all room from small queues. */
         BESIDE_RECORDS
     }
@@ -100,22 +100,22 @@ enum ShareRule {
      * @param capacity what all users may fill together. On the heap that is {@link MemoryLimits#stateWithReserve}, on the
      *     disk the space up to the watermark, and for tenants what their queue holds and may still add
      * @param free what is left of the capacity, also after the commands in flight; negative if it is overdrawn
-     * @param setAside the part of {@code free} that is needed for growth without admission: on the heap the first plain
+     * @param earmarked the part of {@code free} that is needed for growth without admission: on the heap the first plain
      *     message and lease of each idle queue, and on the disk the log's next segment
      * @param belowLimit what is left below {@link MemoryLimits#stateForSends}, or {@link MemoryLimits#stateForLeases} for a
      *     command that drains a queue; negative beyond it
      * @param records the heap of the records that make retries safe, which belong to no queue
      * @param step how much the resource may shrink at once, which on the disk is a segment. Large users stop that much earlier
      */
-    record Pool(long capacity, long free, long setAside, long belowLimit, long records, long step) {
+    record Pool(long capacity, long free, long earmarked, long belowLimit, long records, long step) {
         /** Creates a pool of the heap, which shrinks without steps. */
-        Pool(long capacity, long free, long setAside, long belowLimit, long records) {
-            this(capacity, free, setAside, belowLimit, records, 0);
+        Pool(long capacity, long free, long earmarked, long belowLimit, long records) {
+            this(capacity, free, earmarked, belowLimit, records, 0);
         }
 
-        /** Creates a pool that is not the heap, and so has neither a limit nor records. What it sets aside is one step. */
-        Pool(long capacity, long free, long setAside) {
-            this(capacity, free, setAside, 0, 0, Math.min(setAside, capacity / MAX_STEP_DIVISOR));
+        /** Creates a pool that is not the heap, and so has neither a limit nor records. What it earmarks is one step. */
+        Pool(long capacity, long free, long earmarked) {
+            this(capacity, free, earmarked, 0, 0, Math.min(earmarked, capacity / MAX_STEP_DIVISOR));
         }
     }
 
@@ -159,7 +159,7 @@ enum ShareRule {
     private long roomIn(Tier tier, long held, Pool pool, Claim claim) {
         long margin = pool.capacity / MARGIN_DIVISOR;
         long tiny = pool.capacity / TINY_DIVISOR;
-        long withMargin = pool.free - pool.setAside;
+        long withMargin = pool.free - pool.earmarked;
         return switch (tier) {
             case BELOW_LIMIT -> pool.belowLimit + claim.overdraft;
             case SHARE -> factor.room(held, withMargin - margin - Math.min(held, pool.step) + claim.overdraft);
@@ -167,7 +167,7 @@ enum ShareRule {
             case MARGIN_IN_STEPS ->
                 Math.min(roomIn(Tier.WHOLE_MARGIN, held, pool, claim), claim.queues * Math.max(tiny, MIN_STEP_BYTES));
             case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + claim.overdraft);
-            case SET_ASIDE -> Math.min(factor.room(held, pool.free + claim.overdraft), tiny - held);
+            case EARMARKED -> Math.min(factor.room(held, pool.free + claim.overdraft), tiny - held);
             case BESIDE_RECORDS ->
                 mostOf(
                         TIERS_BESIDE_RECORDS,

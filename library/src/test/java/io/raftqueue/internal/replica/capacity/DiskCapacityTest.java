@@ -126,7 +126,7 @@ class DiskCapacityTest {
 
     @ParameterizedTest
     @CsvSource({"0, 0", "100000, 178900", "17000000, 482700"})
-    void theNextSegmentIsSetAsideUpToAQuarterOfTheDiskAndAnotherUpToASixteenth(long segment, long moreSpace) {
+    void theNextSegmentIsEarmarkedUpToAQuarterOfTheDiskAndAnotherUpToASixteenth(long segment, long moreSpace) {
         IntStream.range(0, 10).forEach(message -> trySend("q", null, PAYLOAD));
         capacity.refresh(List.of(MEMBER));
         Command send = new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null));

@@ -24,23 +24,23 @@ class ShareRuleTest {
             a share is twice what remains          | 300000  | 2860000  | 0      | -9000000 | 0       | 0         | 1      | 100000
             the last byte of a share               | 599997  | 2860000  | 0      | -9000000 | 0       | 0         | 1      | 1
             a share that is used up                | 599998  | 2860000  | 0      | -9000000 | 0       | 0         | 1      | 0
-            a share omits what is set aside        | 300000  | 2860000  | 30000  | -9000000 | 0       | 0         | 1      | 80000
+            a share omits what is earmarked        | 300000  | 2860000  | 30000  | -9000000 | 0       | 0         | 1      | 80000
             the overdraft opens the margin         | 300000  | 2560000  | 0      | -9000000 | 0       | 600000    | 1      | 300000
             half of the margin when tiny           | 10000   | 2560000  | 0      | -9000000 | 0       | 0         | 1      | 850000
             none of the margin unless tiny         | 10001   | 2560000  | 0      | -9000000 | 0       | 0         | 1      | 0
-            half of the margin omits the set-aside | 10000   | 2560000  | 300000 | -9000000 | 0       | 0         | 1      | 650000
+            half of the margin omits the earmarked | 10000   | 2560000  | 300000 | -9000000 | 0       | 0         | 1      | 650000
             no overdraft on half of the margin     | 10000   | 2560000  | 0      | -9000000 | 0       | 600000    | 1      | 850000
             a step of the second half              | 10000   | 1280000  | 0      | -9000000 | 0       | 0         | 1      | 10000
             a step for each queue                  | 10000   | 1280000  | 0      | -9000000 | 0       | 0         | 7      | 70000
             no step unless tiny                    | 10001   | 1280000  | 0      | -9000000 | 0       | 0         | 7      | 0
             a step obeys the factor                | 10000   | 11000    | 3000   | -9000000 | 0       | 0         | 1      | 2000
             a step from the overdraft              | 10000   | -1000    | 0      | -9000000 | 0       | 9000      | 1      | 2000
-            the set-aside while it stays tiny      | 9000    | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 1000
+            the earmarked while it stays tiny      | 9000    | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 1000
             none of it to become larger            | 10000   | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 0
-            the set-aside obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 600
+            the earmarked obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 600
             nothing is left                        | 0       | 0        | 0      | -9000000 | 0       | 0         | 1      | 0
             an eighth of a share beside records    | 30000   | 0        | 0      | -9000000 | 4960000 | 0         | 1      | 190000
-            that eighth omits the set-aside        | 30000   | 0        | 240000 | -9000000 | 4960000 | 0         | 1      | 170000
+            that eighth omits the earmarked        | 30000   | 0        | 240000 | -9000000 | 4960000 | 0         | 1      | 170000
             an eighth of the overdraft             | 30000   | 0        | 0      | -9000000 | 4960000 | 240000    | 1      | 210000
             half of an eighth of the margin        | 1250    | 0        | 0      | -9000000 | 2560000 | 0         | 1      | 106250
             tiny is an eighth there too            | 1251    | 0        | 0      | -9000000 | 2560000 | 0         | 1      | 0
@@ -50,13 +50,13 @@ class ShareRuleTest {
             String name,
             long held,
             long free,
-            long setAside,
+            long earmarked,
             long belowLimit,
             long records,
             long overdraft,
             int queues,
             long room) {
-        var pool = new Pool(CAPACITY, free, setAside, belowLimit, records);
+        var pool = new Pool(CAPACITY, free, earmarked, belowLimit, records);
 
         assertThat(ShareRule.QUEUES_ON_HEAP.room(held, pool, new Claim(overdraft, queues)))
                 .isEqualTo(room);
@@ -85,8 +85,8 @@ class ShareRuleTest {
             a larger tenant does not get it either | TENANTS_ON_DISK | 10001    | 2560000 | 0       | 0         | 0
             """)
     void roomOnTheDiskAndOfTenants(
-            String name, ShareRule rule, long held, long free, long setAside, long overdraft, long room) {
-        assertThat(rule.room(held, new Pool(CAPACITY, free, setAside), new Claim(overdraft, 1)))
+            String name, ShareRule rule, long held, long free, long earmarked, long overdraft, long room) {
+        assertThat(rule.room(held, new Pool(CAPACITY, free, earmarked), new Claim(overdraft, 1)))
                 .isEqualTo(room);
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A service that embeds a cluster lives through deployments and faults without an operator. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs SIGTERM")
-class LifecycleTest {
+class ServiceLifecycleTest {
     /** Longer than any wait of the test, so no job may depend on its expiry. */
     private static final Duration LONG_LEASE = Duration.ofMinutes(5);
 
