@@ -49,7 +49,7 @@ final class Compaction implements AutoCloseable {
     }
 
     /**
-     * Copies a segment's live messages, unless they exceed {@code maxBytes}.
+     * Copies a segment's live messages, unless they exceed {@code maxBytes} or the free space.
      *
      * @param maxMeasuredBytes how many bytes to read of messages that are not copied; at least {@code maxBytes}
      * @return null if it has copied them, otherwise the sizes of those that it has read
@@ -62,15 +62,27 @@ final class Compaction implements AutoCloseable {
         for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.measured; from += step) {
             copyEntries(segment, from, from + step - 1, records);
         }
-        if (records.sizes.totalBytes() > maxBytes) {
+        long recordBytes = 0;
+        for (QueueRecords queue : records.byQueue.values()) {
+            queue.endRecord();
+            recordBytes += queue.finishedBytes();
+        }
+        if (records.sizes.totalBytes() > maxBytes || !hasSpaceFor(recordBytes)) {
             skippedBytes += records.sizes.totalBytes();
             return records.sizes;
         }
         for (QueueRecords queue : records.byQueue.values()) {
-            queue.endRecord();
             write(queue);
         }
         return null;
+    }
+
+    /**
+     * The headers of the records may be larger than their messages. A copy that ran out of space would end every step at the same
+     * file, before the later ones that fit.
+     */
+    private boolean hasSpaceFor(long recordBytes) throws IOException {
+        return recordBytes + keptFree <= parts.disk.usableBytes() - SegmentHeader.BYTES;
     }
 
     private void copyEntries(Segment segment, long fromEntry, long toEntry, Records records) throws IOException {
@@ -114,14 +126,16 @@ final class Compaction implements AutoCloseable {
     @Nullable
     BodySizes copy(CompactedFile file, long maxBytes, long maxMeasuredBytes) throws IOException {
         BodySizes sizes = new BodySizes();
+        long[] recordBytes = new long[1];
         read(List.of(file), queue -> {
+            recordBytes[0] += queue.finishedBytes();
             for (byte[] payload : queue.payloads) {
                 CompactedFile.bodies(payload).forEach(body -> sizes.add(body.length + Integer.BYTES));
             }
             queue.payloads.clear();
             return sizes.totalBytes() <= maxMeasuredBytes;
         });
-        if (sizes.totalBytes() > maxBytes) {
+        if (sizes.totalBytes() > maxBytes || !hasSpaceFor(recordBytes[0])) {
             skippedBytes += sizes.totalBytes();
             return sizes;
         }
@@ -276,6 +290,13 @@ final class Compaction implements AutoCloseable {
             }
             bodies.add(body);
             recordBytes += body.length + Integer.BYTES;
+        }
+
+        /** Returns the size of the finished records in a file. */
+        long finishedBytes() {
+            return payloads.stream()
+                    .mapToLong(payload -> RecordFormat.HEADER_BYTES + (long) payload.length)
+                    .sum();
         }
 
         void endRecord() {

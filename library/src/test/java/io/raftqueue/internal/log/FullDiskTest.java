@@ -8,6 +8,8 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Below the watermark the node rejects sends. Takes keep working even when other programs then fill the disk
@@ -319,6 +321,40 @@ class FullDiskTest {
         reclaim(model, 20);
 
         assertThat(model.log.sizeInBytes()).isLessThan(1 << 20);
+        model.checkBodies("compacted");
+    }
+
+    /** The free space holds the live messages of the oldest file, but not with the header that each of their queues needs. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileWhoseCopyDoesNotFitDoesNotKeepLaterOnesFromCompaction(boolean compacted) {
+        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
+        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        model.send(3, 1, 10_000);
+        for (int queue = 10; queue < 210; queue++) {
+            model.send(queue, 1, 20);
+        }
+        if (compacted) {
+            model.send(1, 1, 60_000);
+            model.send(1, 1, 60_000);
+            model.take(1, 2);
+            model.snapshot();
+            reclaim(model, 5);
+            assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-"));
+        }
+        for (int segment = 0; segment < 10; segment++) {
+            model.send(2, 1, 20);
+            model.send(1, 1, 60_000);
+        }
+        model.take(1, 10);
+        model.take(3, 1);
+        model.snapshot();
+        long keptFree = SegmentPreallocator.margin(OPTIONS.segmentBytes()) / (compacted ? 1 : 4);
+        disk.put("foreign", new byte[(int) (disk.usableBytes() - keptFree - 8_000)]);
+
+        reclaim(model, 20);
+
+        assertThat(model.log.sizeInBytes()).isLessThan(3L * OPTIONS.segmentBytes());
         model.checkBodies("compacted");
     }
 
