@@ -334,7 +334,15 @@ final class Reclaimer {
                         <= maxBytes // subscribers share slots, so the locations alone could fill the heap
                 && (last == null
                         || (last.sizes().bytesWithout(last.liveMessages() - live) <= maxBytes
-                                && (live <= last.liveMessages() / 2 || run - last.run() >= RUNS_BETWEEN_EXAMINATIONS)));
+                                && isDueAgain(file, last)));
+    }
+
+    /** A new segment is first examined before its consumed messages are released, so their release does not wait for the interval. */
+    private boolean isDueAgain(Segment file, Examination last) {
+        boolean firstRelease = last.liveMessages() == file.messages() && !isFullyLive(file);
+        return firstRelease
+                || file.liveMessages() <= last.liveMessages() / 2
+                || run - last.run() >= RUNS_BETWEEN_EXAMINATIONS;
     }
 
     /** Copies the file's live messages if they take at most {@code maxBytes}, and returns whether it did. */
