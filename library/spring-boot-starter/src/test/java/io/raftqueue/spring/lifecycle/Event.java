@@ -22,7 +22,7 @@ enum Event {
         void run(Platform platform, List<Instance> order, Version current, Random random) throws Exception {
             Instance canary = order.get(0);
             canary.restart(current.other());
-            platform.awaitTraffic(Duration.ofSeconds(1));
+            platform.awaitTraffic(LONGER_THAN_A_COMPARISON);
             canary.stop();
             platform.awaitSettings(current);
             platform.awaitTraffic(Duration.ofSeconds(1));
@@ -80,7 +80,10 @@ enum Event {
         }
     };
 
-    /** A value that no instance claims is replaced after 15 s, at the next comparison. Those are 5 s apart. */
+    /** Running instances notice another version at their next comparison with the cluster. Those are 5 s apart. */
+    private static final Duration LONGER_THAN_A_COMPARISON = Duration.ofSeconds(7);
+
+    /** A value that no instance claims is replaced after 15 s, at the next comparison. */
     private static final Duration LONGER_THAN_A_HANDOVER = Duration.ofSeconds(21);
 
     /** @param order the instances, shuffled */

@@ -29,15 +29,9 @@ import org.slf4j.Logger;
 final class DeclaredSubscription implements Declaration {
     private static final Logger LOG = Loggers.of(QueueConfigurer.class);
 
-    /** Outlasts the time until the instances of a replaced filter report it themselves, at their next comparison. */
-    private static final Duration REPLACED_FILTER_LIFETIME = Duration.ofSeconds(30);
-
     private final RaftQueue<?> topic;
     private final ListenerSubscription declared;
     private final DeclaredValue handover;
-
-    /** The subscription that this instance has last applied over another, so that it is not mistaken for another version's. */
-    private volatile @Nullable Subscription lastReplacement;
 
     DeclaredSubscription(QueueProvider provider, ListenerSubscription declared, HandoverNotes notes) {
         this.topic = provider.queue(declared.topic(), PayloadCodec.raw());
@@ -64,10 +58,6 @@ final class DeclaredSubscription implements Declaration {
         Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
         if (before != null && !before.equals(next)) {
             handover.beforeReplacing(text(before), true);
-            if (!before.equals(lastReplacement)) {
-                handover.reportAlternative(text(wanted), encode(before.filter()), REPLACED_FILTER_LIFETIME);
-            }
-            lastReplacement = next;
         } else if (wanted.equals(before)) {
             handover.join();
         }

@@ -167,6 +167,7 @@ class HandoverTest {
         QueueConfigurer old = start(REFUNDING);
         QueueConfigurer first = start(GREEN);
         start(GREEN);
+        old.compare();
         stop(old);
         TestClock.of(node).advance(Duration.ofMinutes(1));
         compareAcrossTheClaimTime();
@@ -178,9 +179,10 @@ class HandoverTest {
 
     @Test
     void aSiblingThatWasCutOffGetsItsFilterBackAfterAWidening() {
-        start(REFUNDING);
+        QueueConfigurer old = start(REFUNDING);
         QueueConfigurer first = start(GREEN);
         QueueConfigurer second = start(GREEN);
+        old.compare();
         kill(second);
         stop(first);
         awaitApplied(REFUNDING);
