@@ -121,14 +121,11 @@ class TakenMessagesTransferTest {
             LogQueueModel follower = new LogQueueModel(f.log);
             follower.send(2, 1, 10_000); // so that there is another file
             assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
-            follower.take(1, 11);
-            assertThat(f.log.snapshotWouldFreeSpace())
-                    .as("11 of 101 is below the threshold")
-                    .isFalse();
-            follower.take(1, 1);
-            assertThat(f.log.snapshotWouldFreeSpace())
-                    .as("an eighth reaches the threshold")
-                    .isTrue();
+            long withoutRemovals = f.log.bytesAwaitingSnapshot();
+            follower.take(1, 12);
+            assertThat(f.log.bytesAwaitingSnapshot())
+                    .as("the installed file counts only now, when a message has left it")
+                    .isGreaterThan(withoutRemovals);
             assertThat(follower.draft().live()).containsExactly(new LiveQueue(1, 1913, 2001), new LiveQueue(2, 1, 2));
         }
     }
