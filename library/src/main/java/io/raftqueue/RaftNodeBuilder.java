@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.VoterCount;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.stack.StackSource;
@@ -48,6 +49,7 @@ public final class RaftNodeBuilder {
     private @Nullable String id;
     private @Nullable Path directory;
     private @Nullable StartupMode startupMode;
+    private @Nullable Integer voters;
     private @Nullable String raftAddress;
     private @Nullable String bindAddress;
     private @Nullable String httpAddress;
@@ -102,8 +104,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Starts with a static initial membership, which must be the same on every node and include this node's
-     * {@link #id}.
+     * Starts with a static initial membership, which must be the same on every node. It must include this node's
+     * {@link #id}, unless {@link #voters} is set.
      *
      * @param members 1 to 7 entries of the form {@code id=host:port}
      */
@@ -129,6 +131,23 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder awaitJoin() {
         return begin(new Begin.AwaitJoin(), "awaitJoin()");
+    }
+
+    /**
+     * Lets the cluster manage its own membership, so that instances can come and go. The leader keeps this many voters.
+     * Further members are standbys: they hold a copy and offer the whole API, but do not count toward the majority. A
+     * standby replaces a voter that has been silent for a minute. Use the same value on every node.
+     *
+     * <p>{@link #members} must then have this many entries. The listed nodes are expected to return, and are never
+     * removed automatically. Any other node needs a {@link #raftAddress}, finds the cluster through the list, and is
+     * removed after it closes or goes silent.
+     *
+     * @param voters 3, 5 or 7
+     * @since 0.7.0
+     */
+    public RaftNodeBuilder voters(int voters) {
+        this.voters = SetterChecks.once("voters", this.voters, VoterCount.checked("voters", voters));
+        return this;
     }
 
     private RaftNodeBuilder begin(Begin begin, String call) {
@@ -409,7 +428,8 @@ public final class RaftNodeBuilder {
                         options,
                         new TransportChoice(transport, StackSource.inGroup(stack, group)),
                         new Timing(clock, electionTimeout == null ? Timing.DEFAULT.electionTimeout() : electionTimeout),
-                        maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
+                        maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes),
+ voters == null ? 0 : voters);
             } catch (UncheckedIOException e) {
                 // Another socket can take a free port while the node opens its log.
                 if (!listensOnFreePort(options.begin())
@@ -438,6 +458,7 @@ public final class RaftNodeBuilder {
                     + " is empty and no startup mode is set: call one of .standalone(), .bootstrap(), "
                     + ".members(..), .join(raftAddress), .awaitJoin()");
         }
+        checkVoters(begin);
         return new NodeOptions(
                 idFor(begin),
                 directory,
@@ -453,6 +474,20 @@ public final class RaftNodeBuilder {
                 deleteOnClose,
                 listeners,
                 tls);
+    }
+
+    private void checkVoters(Begin begin) {
+        if (voters == null) {
+            return;
+        }
+        if (begin instanceof Begin.Standalone) {
+            throw new IllegalStateException("voters is " + voters + ", but standalone() runs a single node: remove"
+                    + " voters, or form a cluster with members(..), bootstrap() or join(..)");
+        }
+        if (begin instanceof Begin.Members fixed && fixed.members().size() != voters) {
+            throw new IllegalStateException(
+                    VoterCount.describeWrongList("voters", voters, "members", fixed.members().size()));
+        }
     }
 
     private String idFor(Begin begin) {
@@ -478,8 +513,7 @@ public final class RaftNodeBuilder {
                 }
             }
             if (ownAddress == null) {
-                throw new IllegalStateException("id " + id + " is not among " + startupMode
-                        + ": this node must be one of the members, and the list must be the same on every " + "node");
+                return unlistedAddress(fixed);
             }
             if (raftAddress != null && !raftAddress.equals(ownAddress)) {
                 throw new IllegalStateException("raftAddress is " + raftAddress + ", but " + startupMode + " gives "
@@ -498,6 +532,24 @@ public final class RaftNodeBuilder {
         }
         throw new IllegalStateException("raftAddress is not set: " + startupMode
                 + " needs the address at which the other members reach this node, .raftAddress(\"localhost:3001\")");
+    }
+
+    private String unlistedAddress(Begin.Members list) {
+        if (voters == null) {
+            throw new IllegalStateException("id " + id + " is not among " + startupMode
+                    + ": correct the id, or set voters on every node, so that further instances join as standbys");
+        }
+        if (raftAddress == null) {
+            throw new IllegalStateException("raftAddress is not set: " + id + " is not among " + startupMode
+                    + ", and needs the address at which the other members reach it, .raftAddress(\"app4:3001\")");
+        }
+        for (String member : list.members()) {
+            if (member.endsWith("=" + raftAddress)) {
+                throw new IllegalStateException("id " + id + " has the raftAddress of the listed member " + member
+                        + ": use that id, or an address of its own");
+            }
+        }
+        return raftAddress;
     }
 
     private static boolean isEmpty(Path directory) {

@@ -66,6 +66,16 @@ public final class RaftQueueBuilder<T> {
         return this;
     }
 
+    /**
+     * See {@link RaftNodeBuilder#voters}.
+     *
+     * @since 0.7.0
+     */
+    public RaftQueueBuilder<T> voters(int voters) {
+        node.voters(voters);
+        return this;
+    }
+
     /** See {@link RaftNodeBuilder#raftAddress}. */
     public RaftQueueBuilder<T> raftAddress(String raftAddress) {
         node.raftAddress(raftAddress);

@@ -41,6 +41,7 @@ class RaftNodeBuilderTest {
                 Map.entry("maxMessageBytes|7", b -> b.maxMessageBytes(7)),
                 Map.entry("maxBatchBytes|7", b -> b.maxBatchBytes(7)),
                 Map.entry("diskWatermarkBytes|7", b -> b.diskWatermarkBytes(7)),
+                Map.entry("voters|3", b -> b.voters(3)),
                 Map.entry("fsync|false", b -> b.fsync(false)),
                 Map.entry("jmx|false", b -> b.jmx(false)));
         return calls.entrySet().stream()
@@ -119,10 +120,42 @@ class RaftNodeBuilderTest {
     @Test
     void aMemberMustBeInTheListAndAgreeWithIt() {
         assertThatThrownBy(() -> builder().id("n9").members("n1=a:1").start())
-                .hasMessageStartingWith("id n9 is not among members(n1=a:1)");
+                .hasMessageStartingWith("id n9 is not among members(n1=a:1)")
+                .hasMessageContaining("set voters on every node");
         assertThatThrownBy(() ->
                         builder().id("n1").raftAddress("b:2").members("n1=a:1").start())
                 .hasMessageStartingWith("raftAddress is b:2, but members(n1=a:1) gives n1 the address a:1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-3, 0, 1, 2, 4, 9})
+    void votersMustBeThreeFiveOrSeven(int voters) {
+        assertThatThrownBy(() -> builder().voters(voters))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith("voters is " + voters + ": use 3, 5 or 7");
+    }
+
+    private RaftNodeBuilder threeListed(String id) {
+        return builder().id(id).members("n1=a:1", "n2=b:2", "n3=c:3");
+    }
+
+    @Test
+    void votersMustAgreeWithTheStartupMode() {
+        assertThatThrownBy(() -> threeListed("n1").voters(5).options())
+                .hasMessageStartingWith("voters is 5, but members lists 3: list exactly the 5 instances that always"
+                        + " run, or set voters to 3");
+        assertThatThrownBy(() -> builder().standalone().voters(3).options())
+                .hasMessageStartingWith("voters is 3, but standalone() runs a single node");
+    }
+
+    @Test
+    void anUnlistedNodeNeedsAnAddressOfItsOwn() {
+        assertThat(threeListed("n4").voters(3).raftAddress("d:4").options().raftAddress())
+                .isEqualTo("d:4");
+        assertThatThrownBy(() -> threeListed("n4").voters(3).options())
+                .hasMessageStartingWith("raftAddress is not set: n4 is not among members(");
+        assertThatThrownBy(() -> threeListed("n4").voters(3).raftAddress("b:2").options())
+                .hasMessageStartingWith("id n4 has the raftAddress of the listed member n2=b:2");
     }
 
     @ParameterizedTest

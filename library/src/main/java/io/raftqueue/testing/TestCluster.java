@@ -134,7 +134,7 @@ public final class TestCluster implements AutoCloseable {
                 options(number),
                 new TransportChoice(transport, null),
                 new Timing(clock, Timing.DEFAULT.electionTimeout()),
-                HeapBudget.ofThisProcess());
+                HeapBudget.ofThisProcess(), 0);
         running.put(number, node);
         return node;
     }

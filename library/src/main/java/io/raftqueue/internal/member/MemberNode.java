@@ -68,9 +68,13 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
         replica.reportWorkers(this::workerActivity);
     }
 
-    /** Starts a member of a cluster. */
-    public static MemberNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
-        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap));
+    /**
+     * Starts a member of a cluster.
+     *
+     * @param voters see {@link io.raftqueue.RaftNodeBuilder#voters}; 0 without that option
+     */
+    public static MemberNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap, voters));
     }
 
     /**

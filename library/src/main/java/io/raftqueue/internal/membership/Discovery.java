@@ -55,6 +55,9 @@ final class Discovery {
     /** The names of the other members of a static membership, by address. */
     private final Map<String, String> others = new TreeMap<>();
 
+    /** Whether the static membership includes this node. Otherwise it only says where to find the cluster. */
+    private final boolean listed;
+
     private final Map<String, Contact> contacts = new TreeMap<>();
     /** Descriptions of unexpected nodes, by address. */
     private final Map<String, JoinProblem> unexpectedNodes = new TreeMap<>();
@@ -91,7 +94,7 @@ final class Discovery {
         this.bootstrap = bootstrap;
         this.joinAddress = self.begin() instanceof Begin.Join join ? join.raftAddress() : null;
         others.putAll(new MembersList(self.begin()).names());
-        others.values().removeIf(self.name()::equals);
+        this.listed = others.values().removeIf(self.name()::equals);
     }
 
     void tick(long now) {
@@ -216,7 +219,7 @@ final class Discovery {
     }
 
     private boolean isBootstrapNode() {
-        return others.values().stream().allMatch(other -> self.name().compareTo(other) < 0);
+        return listed && others.values().stream().allMatch(other -> self.name().compareTo(other) < 0);
     }
 
     private void joinExistingCluster(HelloResponse response, long now) {

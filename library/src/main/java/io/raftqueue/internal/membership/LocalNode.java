@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param adoptCluster persists the id of the cluster that the node has entered
  * @param formerAddresses see {@link MembersList#formerAddresses}
  * @param loopbackProblem why other machines cannot connect to it, with the remedy; null if nothing suggests that
+ * @param voters how many voters this node keeps while it leads; 0 if it promotes every learner
  */
 public record LocalNode(
         NodeIdentity identity,
@@ -28,7 +29,8 @@ public record LocalNode(
         Begin begin,
         Consumer<UUID> adoptCluster,
         Set<String> formerAddresses,
-        @Nullable String loopbackProblem) {
+        @Nullable String loopbackProblem,
+ int voters) {
 
     public String name() {
         return identity.name();
@@ -36,6 +38,11 @@ public record LocalNode(
 
     public UUID incarnation() {
         return identity.incarnation();
+    }
+
+    /** Returns the names in its {@code members} setting; empty without one. Parses the setting at each call. */
+    public Set<String> listed() {
+        return Set.copyOf(new MembersList(begin).names().values());
     }
 
     /** Returns what to append to a report that other members do not respond; usually nothing. */

@@ -74,7 +74,7 @@ public final class IsolatedCore {
                         begin,
                         directory::adoptCluster,
                         Set.of(),
-                        null),
+ null, 0),
                 ConsensusOptions.defaults(),
                 SimulatedEngine.DIRECT.newFactory("node02"),
                 log,

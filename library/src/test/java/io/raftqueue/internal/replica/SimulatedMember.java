@@ -193,7 +193,7 @@ final class SimulatedMember extends NoOpEvents {
                         begin,
                         directory::adoptCluster,
                         formerAddresses(),
-                        null),
+ null, 0),
                 nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
                 nodes.engines.onStart(slot).newFactory(name),
                 log,

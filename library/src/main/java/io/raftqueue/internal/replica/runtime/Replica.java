@@ -15,9 +15,11 @@ public interface Replica extends QueueBackend, ClusterMember {
     /**
      * Starts a replica. When this returns it runs, but may not know a leader yet. The listeners of the options are
      * called on the replica's threads, in order, and must not block.
+     *
+     * @param voters see {@link io.raftqueue.RaftNodeBuilder#voters}; 0 without that option
      */
-    static Replica start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
-        return new RunningReplica(options, transport, timing, heap);
+    static Replica start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
+        return new RunningReplica(options, transport, timing, heap, voters);
     }
 
     /** See {@link io.raftqueue.internal.replica.ReplicaFacade#skipTimeTo}. A replica whose clock a test controls has no need for it. */

@@ -95,6 +95,7 @@ final class ReplicaStack {
             TransportChoice choice,
             Timing timing,
             HeapBudget heap,
+            int voters,
             Supervisor supervisor,
             ReplicaEvents events,
             HostNode node,
@@ -165,8 +166,8 @@ final class ReplicaStack {
                             options.begin(),
                             directory::adoptCluster,
                             StartupAddresses.checkList(
-                                    directory, StoredConfiguration.newest(log), options.begin(), raftAddress),
-                            loopbackProblem),
+                                    directory, StoredConfiguration.newest(log), options.begin(), raftAddress, voters),
+ loopbackProblem, voters),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
                     engine,
                     log,
@@ -204,6 +205,7 @@ final class ReplicaStack {
             TransportChoice choice,
             Timing timing,
             HeapBudget heap,
+            int voters,
             Supervisor supervisor,
             ReplicaEvents events,
             HostNode node,
@@ -211,7 +213,7 @@ final class ReplicaStack {
         try {
             TestedVersion.check();
             choice.check(options.tls() != null);
-            return new ReplicaStack(options, choice, timing, heap, supervisor, events, node, onFailure);
+            return new ReplicaStack(options, choice, timing, heap, voters, supervisor, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {

@@ -114,14 +114,14 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final Stay stay;
     private volatile Supplier<WorkerActivity> workers = () -> WorkerActivity.IDLE;
 
-    RunningReplica(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap) {
+    RunningReplica(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
         this.heap = heap;
         this.supervisor = new Supervisor(options.id().isEmpty() ? "node" : options.id());
         this.clock = timing.clock();
         this.listeners = options.listeners();
         this.stack = Uninterruptible.supply(
                 "raftqueue-start",
-                () -> ReplicaStack.open(options, transport, timing, heap, supervisor, this, this, this::fail));
+                () -> ReplicaStack.open(options, transport, timing, heap, voters, supervisor, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
         this.published = core.status();

@@ -44,13 +44,14 @@ final class StartupAddresses {
 
     /** Compares the members list with the stored members. Records and returns the addresses that the node must not contact. */
     static Set<String> checkList(
-            DataDirectory directory, @Nullable Configuration stored, Begin begin, String ownAddress)
+            DataDirectory directory, @Nullable Configuration stored, Begin begin, String ownAddress, int voters)
             throws IOException {
         if (stored == null) {
             return Set.of();
         }
         var list = new MembersList(begin);
-        if (!directory.identity().bootstrapPending()) { // a restored directory starts a new cluster
+        // With voters, unlisted members may vote. A restored directory starts a new cluster.
+        if (voters == 0 && !directory.identity().bootstrapPending()) {
             list.warnOfUnlisted(stored);
         }
         Set<String> former = list.formerAddresses(stored, ownAddress, directory.formerAddresses());

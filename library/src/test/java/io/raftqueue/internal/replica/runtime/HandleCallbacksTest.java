@@ -79,7 +79,7 @@ class HandleCallbacksTest {
                         nodeOptions,
                         new TransportChoice(TestTransport.SELECTED, null),
                         Timing.DEFAULT,
-                        HeapBudget.ofThisProcess()));
+                        HeapBudget.ofThisProcess(), 0));
         node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }

@@ -74,7 +74,7 @@ public final class ReplicasFixture extends ClusterFixture {
                         listeners),
                 new TransportChoice(TestTransport.SELECTED, null),
                 timing,
-                HeapBudget.ofThisProcess());
+                HeapBudget.ofThisProcess(), 0);
     }
 
     public RunningReplica replica(int i) {
