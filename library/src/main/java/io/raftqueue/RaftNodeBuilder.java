@@ -1,6 +1,5 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.VoterCount;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.stack.StackSource;
@@ -15,6 +14,7 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.text.VoterCount;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.time.SkippingClock;
 import io.raftqueue.jmx.NodeBeans;
@@ -115,7 +115,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Joins a cluster through any of its members, retrying until it succeeds.
+     * Joins a cluster through any of its members, retrying until it succeeds. With {@link #voters}, the host may be a
+     * DNS name for all instances, including this one: each attempt resolves it again and tries all its addresses.
      *
      * @param raftAddress that member's Raft address ({@code host:port}), not its HTTP address
      */
@@ -139,7 +140,7 @@ public final class RaftNodeBuilder {
      * standby replaces a voter that has been silent for a minute. Use the same value on every node.
      *
      * <p>{@link #members} must then have this many entries. The listed nodes are expected to return, and are never
-     * removed automatically. Any other node needs a {@link #raftAddress}, finds the cluster through the list, and is
+     * removed automatically; they use their listed address, whatever {@link #raftAddress} says. Any other node needs a {@link #raftAddress}, finds the cluster through the list, and is
      * removed after it closes or goes silent.
      *
      * @param voters 3, 5 or 7
@@ -429,7 +430,7 @@ public final class RaftNodeBuilder {
                         new TransportChoice(transport, StackSource.inGroup(stack, group)),
                         new Timing(clock, electionTimeout == null ? Timing.DEFAULT.electionTimeout() : electionTimeout),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes),
- voters == null ? 0 : voters);
+                        voters == null ? 0 : voters);
             } catch (UncheckedIOException e) {
                 // Another socket can take a free port while the node opens its log.
                 if (!listensOnFreePort(options.begin())
@@ -485,8 +486,8 @@ public final class RaftNodeBuilder {
                     + " voters, or form a cluster with members(..), bootstrap() or join(..)");
         }
         if (begin instanceof Begin.Members fixed && fixed.members().size() != voters) {
-            throw new IllegalStateException(
-                    VoterCount.describeWrongList("voters", voters, "members", fixed.members().size()));
+            throw new IllegalStateException(VoterCount.describeWrongList(
+                    "voters", voters, "members", fixed.members().size()));
         }
     }
 
@@ -515,7 +516,8 @@ public final class RaftNodeBuilder {
             if (ownAddress == null) {
                 return unlistedAddress(fixed);
             }
-            if (raftAddress != null && !raftAddress.equals(ownAddress)) {
+            // With voters, the instances share one configuration, whose raftAddress is meant for the unlisted ones.
+            if (voters == null && raftAddress != null && !raftAddress.equals(ownAddress)) {
                 throw new IllegalStateException("raftAddress is " + raftAddress + ", but " + startupMode + " gives "
                         + id + " the address " + ownAddress + ": remove one of the two");
             }

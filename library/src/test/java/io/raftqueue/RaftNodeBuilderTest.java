@@ -149,6 +149,12 @@ class RaftNodeBuilderTest {
     }
 
     @Test
+    void aListedNodeIgnoresTheAddressForUnlistedOnes() {
+        assertThat(threeListed("n2").voters(3).raftAddress("d:4").options().raftAddress())
+                .isEqualTo("b:2");
+    }
+
+    @Test
     void anUnlistedNodeNeedsAnAddressOfItsOwn() {
         assertThat(threeListed("n4").voters(3).raftAddress("d:4").options().raftAddress())
                 .isEqualTo("d:4");

@@ -134,7 +134,8 @@ public final class TestCluster implements AutoCloseable {
                 options(number),
                 new TransportChoice(transport, null),
                 new Timing(clock, Timing.DEFAULT.electionTimeout()),
-                HeapBudget.ofThisProcess(), 0);
+                HeapBudget.ofThisProcess(),
+                0);
         running.put(number, node);
         return node;
     }

@@ -101,6 +101,7 @@ final class Demo implements AutoCloseable {
                     null,
                     List.of(),
                     List.of(),
+                    0,
                     null,
                     new TransportSettings(transport, null, null),
                     SecuritySettings.NONE));

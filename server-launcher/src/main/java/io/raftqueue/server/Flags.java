@@ -82,6 +82,14 @@ final class Flags {
     String members;
 
     @Option(
+            names = {"-voters", "--voters"},
+            paramLabel = "N",
+            description =
+                    "Keep 3, 5 or 7 voters, so that nodes can come and go; further nodes are standbys. Use the same value on every node.")
+    @Nullable
+    String voters;
+
+    @Option(
             names = {"-rbind", "--rbind"},
             paramLabel = "[HOST]:PORT",
             description = "Raft listen address, if different from -raddr (containers, NAT).")

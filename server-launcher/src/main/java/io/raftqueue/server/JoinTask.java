@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins the cluster of the node at -paddr, retrying until this node is a voter. Waits indefinitely for that node to be
+ * Joins the cluster of the node at -paddr, retrying until this node is a voter or a standby. Waits indefinitely for that node to be
  * up and have a leader; only a rejection ends the attempt.
  */
 final class JoinTask implements Runnable {
@@ -54,7 +54,7 @@ final class JoinTask implements Runnable {
 
     /**
      * @param startedAsVoter whether the node was already a voter at startup. If so, it does not join, because it may
-     *     have been removed since
+     *     have been removed since. With -voters it does, because all the members that it knows may have been replaced
      * @param onRejected called once with a one-line reason if the node can never join
      */
     JoinTask(Settings settings, HostPort peer, RaftNode node, boolean startedAsVoter, Consumer<String> onRejected) {
@@ -73,7 +73,7 @@ final class JoinTask implements Runnable {
     @Override
     public void run() {
         try {
-            if (startedAsVoter) {
+            if (startedAsVoter && settings.voters() == 0) {
                 checkSameCluster();
             } else {
                 join();
@@ -86,7 +86,7 @@ final class JoinTask implements Runnable {
     }
 
     private void join() throws InterruptedException {
-        if (peer.equals(settings.advertisedHttp())) {
+        if (!startedAsVoter && peer.equals(settings.advertisedHttp())) {
             throw rejection("that is this node itself: give -paddr the HTTP address of another node, or use -leader to"
                     + " start a new cluster");
         }
@@ -95,7 +95,7 @@ final class JoinTask implements Runnable {
         var membership = new NodeListener() {
             @Override
             public void membersChanged(List<MemberStatus> members) {
-                if (isVoter(members)) {
+                if (!startedAsVoter && isVoter(members)) {
                     joined.countDown();
                 }
             }
@@ -103,12 +103,15 @@ final class JoinTask implements Runnable {
         node.addListener(membership);
         try {
             long backoff = 0;
-            while (!isVoter(node.status())
+            while (!hasJoined(node.status())
                     && !node.status().failed()
                     && !joined.await(backoff, TimeUnit.MILLISECONDS)) {
                 String waitsFor = requestJoin();
-                if (!isVoter(node.status())) {
+                if (!hasJoined(node.status())) {
                     logWaiting(waitsFor);
+                }
+                if (settings.voters() > 0) { // the host may stand for all nodes, including this one
+                    client.failOver(peer);
                 }
                 backoff = Math.min(Math.max(2 * backoff, INITIAL_BACKOFF_MILLIS), MAX_BACKOFF_MILLIS);
             }
@@ -128,6 +131,10 @@ final class JoinTask implements Runnable {
                 } else if (fallbackClient == null) {
                     return "it is not in a cluster yet";
                 }
+            }
+            if (settings.voters() > 0
+                    && client.header(peer, "/readyz", "Raft-Address").isEmpty()) {
+                return "it is not in a cluster yet"; // it would hold the request until its deadline
             }
             checkSameTransport();
             response = client.post(peer, "/join", settings.joinBody());
@@ -205,6 +212,11 @@ final class JoinTask implements Runnable {
             nextLogSeconds = 2 * waited;
             LOG.info("{} waits to join through {} for {} s: {}", settings.id(), peer, waited, reason);
         }
+    }
+
+    /** A node without a vote is ready only once the leader has accepted it as a standby. */
+    private boolean hasJoined(NodeStatus status) {
+        return status.ready() || (isVoter(status) && (!startedAsVoter || status.leaderId() != null));
     }
 
     static boolean isVoter(NodeStatus status) {

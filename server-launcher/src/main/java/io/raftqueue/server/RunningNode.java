@@ -108,6 +108,9 @@ record RunningNode(
         if (settings.electionTimeout() != null) {
             builder.electionTimeout(settings.electionTimeout());
         }
+        if (settings.voters() > 0) {
+            builder.voters(settings.voters());
+        }
         if (!settings.members().isEmpty()) {
             builder.members(settings.members().toArray(String[]::new));
         } else if (settings.leader()) {

@@ -6,6 +6,7 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.internal.text.VoterCount;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.net.InetAddress;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * @param httpJoin HTTP address of a node whose cluster to join; null without -paddr
  * @param hosts host names that browsers may use for the HTTP address
  * @param members {@code id=host:port} of each initial member; empty without -members
+ * @param voters 0 without -voters
  * @param electionTimeout null for the default
  * @param protection the TLS, access and JMX settings
  */
@@ -45,6 +47,7 @@ record Settings(
         @Nullable HostPort httpJoin,
         List<String> hosts,
         List<String> members,
+        int voters,
         @Nullable Duration electionTimeout,
         TransportSettings transport,
         SecuritySettings protection) {
@@ -78,9 +81,15 @@ record Settings(
         OptionValue<String> members = OptionValue.text("members", flags.members, environment, "");
         checkBootstrapFlags(leader, paddr, members);
 
-        Map<String, HostPort> membership = parseMembers(members, id.value());
+        Map<String, HostPort> membership = parseMembers(members);
+        int voters = parseVoters(OptionValue.text("voters", flags.voters, environment, ""), members, membership.size());
         OptionValue<String> raddr = OptionValue.text("raddr", flags.raddr, environment, "");
-        HostPort raft = raftAddress(raddr, members, membership.get(id.value()));
+        HostPort listed = membership.get(id.value());
+        // With -voters, the nodes share one configuration, whose -raddr is meant for the unlisted ones.
+        HostPort raft = voters > 0 && listed != null ? listed : raftAddress(raddr, members, listed);
+        if (listed == null && !membership.isEmpty()) {
+            checkUnlisted(id.value(), voters, raddr, members, membership.containsValue(raft));
+        }
         OptionValue<String> rbind = OptionValue.text("rbind", flags.rbind, environment, "");
         HostPort raftBind =
                 rbind.value().isEmpty() ? null : OptionValue.address(rbind.source(), rbind.value(), Use.BIND);
@@ -116,6 +125,7 @@ record Settings(
                 membership.entrySet().stream()
                         .map(member -> member.getKey() + "=" + member.getValue())
                         .toList(),
+                voters,
                 electionTimeout(OptionValue.text("election-timeout", flags.electionTimeout, environment, "")),
                 TransportSettings.of(flags, environment),
                 protection);
@@ -164,7 +174,7 @@ record Settings(
         return names;
     }
 
-    private static Map<String, HostPort> parseMembers(OptionValue<String> members, String self) {
+    private static Map<String, HostPort> parseMembers(OptionValue<String> members) {
         Map<String, HostPort> parsed = new LinkedHashMap<>();
         if (members.value().isEmpty()) {
             return parsed;
@@ -189,11 +199,38 @@ record Settings(
             throw CommandFailure.usage(
                     members.source() + " has " + parsed.size() + " members: at most " + MAX_MEMBERS + " are supported");
         }
-        if (!parsed.containsKey(self)) {
-            throw CommandFailure.usage(members.source() + " does not include " + self
-                    + ": the list must be the same on every node and include all of them");
-        }
         return parsed;
+    }
+
+    private static int parseVoters(OptionValue<String> option, OptionValue<String> members, int listed) {
+        int voters;
+        try {
+            voters = option.value().isEmpty() ? 0 : VoterCount.parse(option.source(), option.value());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(CommandFailure.oneLine(e));
+        }
+        if (voters > 0 && listed > 0 && listed != voters) {
+            throw CommandFailure.usage(VoterCount.describeWrongList(option.source(), voters, members.source(), listed));
+        }
+        return voters;
+    }
+
+    private static void checkUnlisted(
+            String id, int voters, OptionValue<String> raddr, OptionValue<String> members, boolean addressIsListed) {
+        String unlisted = members.source() + " does not include " + id;
+        if (voters == 0) {
+            throw CommandFailure.usage(
+                    unlisted
+                            + ": correct -id or the list, or set -voters on every node, so that further nodes join as standbys");
+        }
+        if (raddr.value().isEmpty()) {
+            throw CommandFailure.usage(
+                    unlisted + ", so it needs -raddr: the address at which the other members reach it");
+        }
+        if (addressIsListed) {
+            throw CommandFailure.usage(unlisted + ", but gives " + raddr.source() + "=" + raddr.value()
+                    + " to another node: use that node's id, or another address");
+        }
     }
 
     private static HostPort raftAddress(

@@ -45,6 +45,7 @@ class JoinThroughTest {
                 peer,
                 List.of(),
                 List.of(),
+                0,
                 null,
                 new TransportSettings(null, null, null),
                 SecuritySettings.NONE);
@@ -115,6 +116,7 @@ class JoinThroughTest {
                 peer,
                 List.of(),
                 List.of(),
+                0,
                 null,
                 new TransportSettings(null, null, null),
                 new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));

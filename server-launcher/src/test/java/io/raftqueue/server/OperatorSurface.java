@@ -244,6 +244,7 @@ final class OperatorSurface {
             Map.entry("-haddr", "here"),
             Map.entry("-paddr", "here"),
             Map.entry("-members", "!"),
+            Map.entry("-voters", "maybe"),
             Map.entry("-rbind", "here"),
             Map.entry("-host", "a/b"),
             Map.entry("-insecure", "maybe"),

@@ -43,6 +43,10 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     private volatile @Nullable String jgroupsGroup;
     private volatile @Nullable Duration electionTimeout;
     private volatile @Nullable DataSize maxHeap;
+    private volatile @Nullable Integer voters;
+    private volatile @Nullable String raftAddress;
+    private volatile @Nullable String join;
+    private volatile boolean bootstrap;
     private volatile boolean pipelinedListeners;
 
     /** @throws IllegalArgumentException if the property contradicts its older name */
@@ -66,6 +70,22 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
 
     Optional<Duration> electionTimeout() {
         return Optional.ofNullable(electionTimeout);
+    }
+
+    Optional<Integer> voters() {
+        return Optional.ofNullable(voters);
+    }
+
+    Optional<String> raftAddress() {
+        return Optional.ofNullable(raftAddress).map(String::strip).filter(address -> !address.isEmpty());
+    }
+
+    Optional<String> join() {
+        return Optional.ofNullable(join).map(String::strip).filter(address -> !address.isEmpty());
+    }
+
+    boolean bootstrap() {
+        return bootstrap;
     }
 
     boolean pipelinedListeners() {
@@ -146,6 +166,13 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
                 .ifBound(value -> electionTimeout = value);
         binder.bind(PREFIX.append("max-heap"), Bindable.of(DataSize.class), handler)
                 .ifBound(value -> maxHeap = value);
+        binder.bind(PREFIX.append("voters"), Bindable.of(Integer.class), handler)
+                .ifBound(value -> voters = value);
+        binder.bind(PREFIX.append("raft-address"), Bindable.of(String.class), handler)
+                .ifBound(value -> raftAddress = value);
+        binder.bind(PREFIX.append("join"), Bindable.of(String.class), handler).ifBound(value -> join = value);
+        binder.bind(PREFIX.append("bootstrap"), Bindable.of(Boolean.class), handler)
+                .ifBound(value -> bootstrap = value);
         binder.bind(PREFIX.append("listener.pipelined"), Bindable.of(Boolean.class), handler)
                 .ifBound(value -> pipelinedListeners = value);
     }

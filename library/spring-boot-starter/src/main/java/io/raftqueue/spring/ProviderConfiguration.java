@@ -50,11 +50,14 @@ class ProviderConfiguration {
 
     @Bean(CLIENT)
     @Conditional(ClientMode.class)
-    RaftQueueClient raftQueueClient(RaftQueueProperties properties, ObjectProvider<SslBundles> bundles) {
-        if (properties.directory() != null || !properties.members().isEmpty()) {
+    RaftQueueClient raftQueueClient(
+            RaftQueueProperties properties, AddedProperties added, ObjectProvider<SslBundles> bundles) {
+        List<String> nodeModes = new StartupMode(properties, added).selected();
+        if (properties.directory() != null || !nodeModes.isEmpty()) {
             throw new SetupException(
-                    "raftqueue.servers makes the application a client, but raftqueue."
-                            + (properties.directory() != null ? "directory" : "members") + " makes it a node.",
+                    "raftqueue.servers makes the application a client, but "
+                            + (properties.directory() != null ? "raftqueue.directory" : nodeModes.get(0))
+                            + " makes it a node.",
                     CHOICES);
         }
         if (StringUtils.hasText(properties.token()) && properties.tokenFile() != null) {
@@ -81,28 +84,20 @@ class ProviderConfiguration {
         if (properties.temporary()) {
             return temporaryNode(properties);
         }
+        var mode = new StartupMode(properties, added);
         if (properties.directory() == null) {
             throw new SetupException(
-                    properties.members().isEmpty()
+                    mode.selected().isEmpty()
                             ? NOT_CONFIGURED
-                            : "raftqueue.members is set, but the node has no raftqueue.directory.",
+                            : mode.selected().get(0) + " is set, but the node has no raftqueue.directory.",
                     CHOICES);
-        }
-        if (!properties.members().isEmpty() && !StringUtils.hasText(properties.id())) {
-            throw new SetupException(
-                    "raftqueue.members is set, but raftqueue.id is not.",
-                    "Set raftqueue.id to the name of this instance in " + properties.members() + ".");
         }
         try {
             RaftNodeBuilder node = RaftNode.builder()
                     .directory(properties.directory())
                     .timeout(properties.timeout())
                     .maxMessageBytes(maxMessageBytes(properties));
-            if (properties.members().isEmpty()) {
-                node.standalone();
-            } else {
-                node.members(properties.members().toArray(String[]::new));
-            }
+            mode.applyTo(node);
             Optional.ofNullable(properties.id()).filter(StringUtils::hasText).ifPresent(node::id);
             Optional.ofNullable(properties.bindAddress())
                     .filter(StringUtils::hasText)
@@ -180,7 +175,7 @@ class ProviderConfiguration {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             Environment environment = context.getEnvironment();
-            boolean named = Stream.of("servers", "directory", "members")
+            boolean named = Stream.of("servers", "directory", "members", "join")
                     .map(name -> "raftqueue." + name)
                     .anyMatch(name -> environment.containsProperty(name) || environment.containsProperty(name + "[0]"));
             return new ConditionOutcome(

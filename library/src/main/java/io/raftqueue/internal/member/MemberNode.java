@@ -73,7 +73,8 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
      *
      * @param voters see {@link io.raftqueue.RaftNodeBuilder#voters}; 0 without that option
      */
-    public static MemberNode start(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
+    public static MemberNode start(
+            NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
         return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, transport, timing, heap, voters));
     }
 

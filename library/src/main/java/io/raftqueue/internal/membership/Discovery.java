@@ -68,6 +68,12 @@ final class Discovery {
     /** The Raft address of the member through which this node joins; null if none was given. */
     private @Nullable String joinAddress;
 
+    /** With {@code voters}, the addresses of the host through which this node joins, as of the last attempt. */
+    private List<String> resolved = List.of();
+
+    /** Whether this attempt has asked one of {@link #resolved} to add this node. All of them would ask the same leader. */
+    private boolean requested;
+
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private long triedAt;
     private boolean tried;
@@ -113,6 +119,10 @@ final class Discovery {
         since = tried ? since : now;
         tried = true;
         triedAt = now;
+        if (self.voters() > 0 && self.begin() instanceof Begin.Join join) {
+            resolved = peers.resolve(join.raftAddress());
+            requested = false;
+        }
         if (leaderless) {
             probeMembers();
         }
@@ -133,7 +143,7 @@ final class Discovery {
     private void probeMembers() {
         Set<String> addresses = new TreeSet<>(others.keySet());
         if (self.begin() instanceof Begin.Join join) {
-            addresses.add(join.raftAddress());
+            addresses.addAll(resolved.isEmpty() ? List.of(join.raftAddress()) : resolved);
         }
         Configuration configuration = consensus.configuration();
         if (configuration != null) {
@@ -154,6 +164,8 @@ final class Discovery {
             if (cluster.id() == null) {
                 bootstrap.accept(new Configuration(uuids.get(), List.of(self.asVoter())), now);
             }
+        } else if (!resolved.isEmpty()) {
+            resolved.forEach(this::sendHello);
         } else if (begin instanceof Begin.Join join) {
             if (!cluster.wasRemovedWhileJoining()) {
                 requestJoin(join.raftAddress());
@@ -169,11 +181,16 @@ final class Discovery {
         if (!cluster.isSettled(now) || cluster.leaving()) {
             joinAddress = raftAddress;
             requestJoin(raftAddress);
+        } else if (self.voters() > 0 && isMemberWithoutLeader()) {
+            sendHello(raftAddress); // the response names the leader, which may have removed this node
         }
     }
 
     /** Returns the addresses through which this node tries to get into a cluster. */
     Collection<String> contactAddresses() {
+        if (!resolved.isEmpty()) {
+            return resolved;
+        }
         return joinAddress == null ? others.keySet() : List.of(joinAddress);
     }
 
@@ -197,6 +214,14 @@ final class Discovery {
             checkMemberIdentity(incarnation, response, now);
         }
         if (cluster.isSettled(now)) {
+            return;
+        }
+        if (resolved.contains(response.probedAddress())) {
+            // Other instances may be joining too, so only one that knows a leader can help.
+            if (!requested && !response.leaderId().isEmpty() && !cluster.wasRemovedWhileJoining()) {
+                requested = true;
+                requestJoin(response.raftAddress());
+            }
             return;
         }
         String expected = others.get(response.raftAddress());
@@ -290,6 +315,13 @@ final class Discovery {
     /** Describes the nodes that this one is waiting for to get into a cluster; null if none is known. */
     @Nullable
     String describeAwaited() {
+        if (!resolved.isEmpty() && cluster.id() == null) {
+            return "a member at " + joinAddress + " to add this node; tried "
+                    + resolved.stream()
+                            .map(address -> address + problemSuffix(address))
+                            .collect(Collectors.joining(", "))
+                    + "; if the cluster is new, start one separate instance that bootstraps it";
+        }
         if (joinAddress != null && cluster.id() == null) {
             return "a member at " + joinAddress + problemSuffix(joinAddress)
                     + " to add this node; if it no longer exists, join through another one";

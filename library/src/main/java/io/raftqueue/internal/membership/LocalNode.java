@@ -30,7 +30,7 @@ public record LocalNode(
         Consumer<UUID> adoptCluster,
         Set<String> formerAddresses,
         @Nullable String loopbackProblem,
- int voters) {
+        int voters) {
 
     public String name() {
         return identity.name();

@@ -6,6 +6,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerNetwork;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -83,6 +84,11 @@ final class Peers {
         if (address != null) {
             send(address, to, message);
         }
+    }
+
+    /** See {@link PeerNetwork#resolve}. */
+    List<String> resolve(String raftAddress) {
+        return network.resolve(raftAddress);
     }
 
     /** Whether senders are authenticated. */

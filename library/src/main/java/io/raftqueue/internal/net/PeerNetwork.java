@@ -4,12 +4,21 @@ import io.raftqueue.Transport;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.tls.NodeTls;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Sends messages to other nodes, over real connections or a simulated network in tests. */
 public interface PeerNetwork {
     /** Sends a message to a Raft address. Never blocks; the message may be lost. */
     void send(String raftAddress, Envelope message);
+
+    /**
+     * Returns an address for each IP address of this host, as of the last lookup, and starts another lookup. Never
+     * blocks. Returns the address itself while none is known.
+     */
+    default List<String> resolve(String raftAddress) {
+        return List.of(raftAddress);
+    }
 
     /** The highest level of commands that the member at this address can read; 0 if not known. */
     default int formatLevel(String raftAddress) {

@@ -4,7 +4,7 @@ package io.raftqueue.internal.text;
 public final class VoterCount {
     private VoterCount() {}
 
-    /** @throws IllegalArgumentException unless the value is 3, 5 or 7 */
+    /** Returns the value, or throws {@link IllegalArgumentException} unless it is 3, 5 or 7. */
     public static int checked(String setting, int voters) {
         if (!isValid(voters)) {
             throw invalid(setting, Integer.toString(voters));
@@ -12,7 +12,7 @@ public final class VoterCount {
         return voters;
     }
 
-    /** @throws IllegalArgumentException unless the text is 3, 5 or 7 */
+    /** Like {@link #checked}, for the text of a flag. */
     public static int parse(String setting, String text) {
         if (!text.matches("\\d{1,9}")) {
             throw invalid(setting, text);

@@ -49,6 +49,15 @@ public final class IsolatedCore {
 
     int segmentBytes = 4096;
 
+    /** The value of that option; 0 for none. */
+    int voters;
+
+    /** What any host name resolves to. */
+    List<String> resolved = List.of();
+
+    /** The address of each sent message. */
+    final List<String> addresses = new ArrayList<>();
+
     long now = 1;
     long membersChanged;
 
@@ -74,7 +83,8 @@ public final class IsolatedCore {
                         begin,
                         directory::adoptCluster,
                         Set.of(),
- null, 0),
+                        null,
+                        voters),
                 ConsensusOptions.defaults(),
                 SimulatedEngine.DIRECT.newFactory("node02"),
                 log,
@@ -83,6 +93,12 @@ public final class IsolatedCore {
                     public void send(String raftAddress, PeerMessage.Envelope sent) {
                         sentMessages.add(sent.message());
                         targets.add(sent.target());
+                        addresses.add(raftAddress);
+                    }
+
+                    @Override
+                    public List<String> resolve(String raftAddress) {
+                        return resolved;
                     }
 
                     @Override

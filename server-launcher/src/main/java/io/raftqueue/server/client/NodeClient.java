@@ -194,6 +194,14 @@ public final class NodeClient {
         return ServerAddress.of(node, tls != null);
     }
 
+    /** Makes the next request to this node resolve its host again, and use the next of its addresses. */
+    public void failOver(HostPort node) {
+        ConnectionPool pool = pools.get(address(node));
+        if (pool != null) {
+            pool.failOver();
+        }
+    }
+
     public Response get(HostPort node, String path) throws IOException, InterruptedException {
         return get(address(node), path);
     }

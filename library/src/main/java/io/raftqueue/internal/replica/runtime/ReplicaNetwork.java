@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica.runtime;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.net.DuplicateProcesses;
 import io.raftqueue.internal.net.DuplicateProcesses.Verdict;
+import io.raftqueue.internal.net.NameLookup;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerLinks;
@@ -16,6 +17,7 @@ import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,6 +48,11 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** The verified identity of each inbound connection; empty without TLS. */
     private final ConcurrentMap<HostPort, TlsConnection> verified = new ConcurrentHashMap<>();
 
+    /** By address; a node resolves only the one through which it joins. */
+    private final ConcurrentMap<String, NameLookup> lookups = new ConcurrentHashMap<>();
+
+    private volatile boolean resolvesNames;
+
     private volatile @Nullable PeerInbox inbox;
 
     private volatile @Nullable PeerLinks links;
@@ -60,6 +67,11 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** Sets what carries the messages, before the first is sent. */
     void sendThrough(PeerLinks carrier) {
         links = carrier;
+    }
+
+    /** Enables {@link #resolve}. On an application's own transport, a Raft address is only a label. */
+    void resolveNames() {
+        resolvesNames = true;
     }
 
     /** Sets the receiver of all messages, before the connections are opened. */
@@ -89,6 +101,13 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         } else {
             links().send(raftAddress, name, frame, message.message().isBulk());
         }
+    }
+
+    @Override
+    public List<String> resolve(String raftAddress) {
+        return resolvesNames
+                ? lookups.computeIfAbsent(raftAddress, NameLookup::new).poll()
+                : List.of(raftAddress);
     }
 
     @Override

@@ -152,6 +152,7 @@ final class ReplicaStack {
             undo.add(peers::close);
             if (peers.usesRaftPort()) {
                 endpoint.warnIfExposed();
+                network.resolveNames();
             }
             network.sendThrough(peers.links());
             var engine = new JGroupsRaft(id(), transport);
@@ -167,7 +168,8 @@ final class ReplicaStack {
                             directory::adoptCluster,
                             StartupAddresses.checkList(
                                     directory, StoredConfiguration.newest(log), options.begin(), raftAddress, voters),
- loopbackProblem, voters),
+                            loopbackProblem,
+                            voters),
                     ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
                     engine,
                     log,

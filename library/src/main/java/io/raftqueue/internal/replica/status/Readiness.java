@@ -147,8 +147,10 @@ final class Readiness {
         List<MemberStatus> voters = f.cluster().members().stream()
                 .filter(member -> member.voter() && !member.reachable())
                 .toList();
-        String unlisted = source.self().voters() > 0 ? null : new MembersList(source.self().begin())
-                .describeUnlisted(voters.stream().map(MemberStatus::id).toList());
+        String unlisted = source.self().voters() > 0
+                ? null
+                : new MembersList(source.self().begin())
+                        .describeUnlisted(voters.stream().map(MemberStatus::id).toList());
         String silent = voters.stream()
                 .map(member -> member.id() + " at " + member.raftAddress() + " ("
                         + describeConnection(member.raftAddress()) + ")")

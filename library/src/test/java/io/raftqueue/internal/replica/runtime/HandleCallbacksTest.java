@@ -79,7 +79,8 @@ class HandleCallbacksTest {
                         nodeOptions,
                         new TransportChoice(TestTransport.SELECTED, null),
                         Timing.DEFAULT,
-                        HeapBudget.ofThisProcess(), 0));
+                        HeapBudget.ofThisProcess(),
+                        0));
         node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }

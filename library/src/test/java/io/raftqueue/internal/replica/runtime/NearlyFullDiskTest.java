@@ -64,7 +64,8 @@ class NearlyFullDiskTest {
                 options,
                 new TransportChoice(TestTransport.SELECTED, null),
                 Timing.DEFAULT,
-                HeapBudget.ofThisProcess(), 0)) {
+                HeapBudget.ofThisProcess(),
+                0)) {
             assertThat(replica.submit(new Command.Purge("q"), System.nanoTime() + DEADLINE))
                     .succeedsWithin(Duration.ofSeconds(20));
             await().until(() -> replica.formatLevel() == CommandCodec.LEVEL);

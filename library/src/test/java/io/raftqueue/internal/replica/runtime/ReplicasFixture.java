@@ -74,7 +74,8 @@ public final class ReplicasFixture extends ClusterFixture {
                         listeners),
                 new TransportChoice(TestTransport.SELECTED, null),
                 timing,
-                HeapBudget.ofThisProcess(), 0);
+                HeapBudget.ofThisProcess(),
+                0);
     }
 
     public RunningReplica replica(int i) {
