@@ -70,6 +70,8 @@ public enum Feature {
 
     /** A client decodes an outcome that says that its leased message was cancelled. */
     VISIBLE_CANCELLATIONS(CommandCodec.LEVEL_11),
+    /** A member accepts the next chunks of a snapshot while it writes one. */
+    TRANSFER_WINDOW(CommandCodec.LEVEL_11),
     /** A member tells the others when it is closing. */
     MEMBER_STATES(CommandCodec.LEVEL_11);
 

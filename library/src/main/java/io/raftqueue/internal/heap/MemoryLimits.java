@@ -22,6 +22,9 @@ public record MemoryLimits(long heap) {
     /** Within the budget: the frames that wait for the connection to one peer. */
     public static final long OUTBOUND_FRAMES = 16 * MIB;
 
+    /** The chunks that all snapshot transfers of a leader have in flight, and those that wait for a receiver's disk. */
+    public static final long SNAPSHOT_CHUNKS = 4 * MIB;
+
     /** The limits for the heap of this JVM. */
     public static MemoryLimits ofThisProcess() {
         return new MemoryLimits(Runtime.getRuntime().maxMemory());

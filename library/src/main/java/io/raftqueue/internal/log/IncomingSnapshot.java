@@ -101,18 +101,24 @@ public final class IncomingSnapshot implements AutoCloseable {
         return complete;
     }
 
-    /** Appends a chunk if it starts at {@link #offset()}. Returns the next expected offset. */
+    /**
+     * Appends the part of a chunk from {@link #offset()} on, if there is one. A chunk begins earlier if it was in flight while
+     * messages were copied from the local log. Returns the next expected offset.
+     */
     public synchronized long write(long position, byte[] chunk) {
         parts.gate.check();
         if (diskWasFull && !closed) {
             diskWasFull = false;
             processFrames();
         }
-        if (closed || position != offset || complete || (diskWasFull && pending.size() > MAX_PENDING_BYTES)) {
+        boolean continues =
+                position == offset || (position >= 0 && position < offset && offset - position < chunk.length);
+        if (closed || !continues || complete || (diskWasFull && pending.size() > MAX_PENDING_BYTES)) {
             return offset;
         }
-        pending.putBytes(chunk);
-        offset += chunk.length;
+        int known = (int) (offset - position);
+        pending.putBytes(chunk, known, chunk.length - known);
+        offset = position + chunk.length;
         processFrames();
         return offset;
     }

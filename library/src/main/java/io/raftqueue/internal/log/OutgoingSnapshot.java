@@ -23,6 +23,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
     /** The initial buffer size, enough for most transfers of a short backlog. */
     private static final int INITIAL_BUFFER_BYTES = 16 << 10;
 
+    /** The initial size for later chunks, which are mostly full, and then are neither grown nor copied. */
+    private static final int LATER_BUFFER_BYTES = 512 << 10;
+
     /** A receiver goes back only a few chunks, or to the start. So only the recent positions are kept, this far apart. */
     private static final int POSITION_SPACING = 256 << 10;
 
@@ -106,7 +109,8 @@ public final class OutgoingSnapshot implements AutoCloseable {
             if (offset < frameStart) {
                 rewind(begun, offset);
             }
-            WireWriter out = new WireWriter(Math.min(maxBytes, INITIAL_BUFFER_BYTES));
+            WireWriter out =
+                    new WireWriter(Math.min(maxBytes, offset == 0 ? INITIAL_BUFFER_BYTES : LATER_BUFFER_BYTES));
             readUpToTail(begun.head(), offset, maxBytes, out);
             readFrames(offset + out.size(), maxBytes, out);
             return out.toByteArray();

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import java.util.HashMap;
@@ -73,6 +74,11 @@ public final class FormatLevels {
     /** Returns the last known level of a member, or 0 if it has never reported one. */
     int lastKnown(Member member) {
         return lastKnown.getOrDefault(member.incarnation(), 0);
+    }
+
+    /** Whether another member is known to have the feature. */
+    public boolean supports(UUID member, Feature feature) {
+        return feature.isIn(lastKnown.getOrDefault(member, 0));
     }
 
     /** Returns the highest level that every member is known to read. Thread-safe. */

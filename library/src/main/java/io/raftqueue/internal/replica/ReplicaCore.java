@@ -274,6 +274,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         long durable = log.durableIndex();
         consensus.flush(now, forwarded.lastRemoteIndex());
         sync.setAwaited(!othersSuffice || consensus.commitAwaitsLocalSync(), durable);
+        transfers.endOfBatch(now);
         applier.apply();
         if (session.busyNanos(now)
                 == 0) { // otherwise the next entry carries the commit index, which saves a third of all messages

@@ -1,7 +1,10 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.IncomingSnapshot;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.NoSpaceException;
@@ -15,6 +18,7 @@ import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -26,12 +30,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots, with the bodies of their messages, to members that need entries which the log no longer has (Raft,
- * section 7). The receiver requests one chunk at a time, so only a lost chunk is resent and the leader buffers nothing.
+ * section 7). The receiver responds to each chunk with the offset that it needs next. All transfers share one window of
+ * chunks in flight, which {@link TransferThrottle} sizes; after a loss, a transfer continues from the last response.
  * Chunks are read and written off the Raft thread; the Raft thread installs the snapshot.
  */
 final class SnapshotTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
-    private static final int CHUNK_BYTES = 512 << 10;
+    /** Below half of G1's smallest region, from which on each array takes a whole region. */
+    static final int CHUNK_BYTES = (int) (MemoryLimits.SNAPSHOT_CHUNKS / TransferThrottle.MAX_WINDOW);
+    /** Releases up to 0.6.0 drop a chunk that arrives while they write another, so they get one larger chunk at a time. */
+    private static final int SINGLE_CHUNK_BYTES = 512 << 10;
+
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
     /**
@@ -39,10 +48,6 @@ final class SnapshotTransfers {
      * {@link SnapshotSchedule}.
      */
     private static final long STALLED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /**
-     * While the node is serving traffic, a transfer pauses after each chunk for this multiple of the chunk's duration.
-     */
-    private static final int PAUSE_FACTOR = 2;
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -52,7 +57,14 @@ final class SnapshotTransfers {
         /** The leader's term when the transfer started. All chunks carry it. */
         final long term;
 
+        /** The offset that the receiver has requested last. */
         long offset;
+        /** The end of the chunks that are being read or were sent. */
+        long sentUpTo;
+        /** Counts the changes of {@link #sentUpTo} that make the running reads useless. */
+        long restarts;
+        /** Limits the chunks in flight. It begins at one after each loss, so that resends do not pile up on a slow link. */
+        int slowStart = 1;
         /**
          * The highest offset that the receiver has requested. Requesting it again is not progress; otherwise a transfer
          * to a receiver with a full disk would never time out.
@@ -61,38 +73,57 @@ final class SnapshotTransfers {
         /** Whether the last response showed no progress. */
         boolean stalled;
 
-        long sentAt;
-        long progressAt;
-        /** The last log index when the last chunk was sent. If the log has grown since, the node is serving traffic. */
-        long logEnd;
+        /** When a chunk was last sent or acknowledged. */
+        long activeAt;
 
-        boolean paused;
+        long progressAt;
         long pausedUntil;
-        boolean reading;
+        int reads;
 
         Outgoing(long id, OutgoingSnapshot source, long term, long now) {
             this.id = id;
             this.source = source;
             this.term = term;
             this.progressAt = now;
+            this.pausedUntil = now;
+        }
+
+        long bytesInFlight() {
+            return sentUpTo - offset;
+        }
+
+        /** Gives up the chunks in flight. */
+        void restartAt(long position) {
+            offset = position;
+            sentUpTo = position;
+            restarts++;
+            slowStart = 1;
         }
     }
 
     private record Incoming(UUID leader, long transferId, IncomingSnapshot receiver) {}
+
+    /** The receiver's state after a chunk. The Raft thread cannot ask for it, because it would wait for the next write. */
+    private record Written(long nextOffset, boolean complete) {
+        static final Written FAILED = new Written(-1, false);
+    }
 
     private final Environment env;
     private final SegmentedLog log;
     private final Consensus consensus;
     private final Membership membership;
     private final Consumer<StoredSnapshot> onInstalled;
-    private final Map<UUID, Outgoing> outgoing = new HashMap<>();
+    private final Map<UUID, Outgoing> outgoing = new LinkedHashMap<>();
+    private final TransferThrottle throttle = new TransferThrottle();
     /** Until when a stalled receiver gets no new transfer. */
     private final Map<UUID, Long> backoffUntil = new HashMap<>();
 
     private final List<Member> requested = new ArrayList<>();
     private @Nullable Incoming incoming;
     private long receivedAt;
-    private boolean writing;
+    /** The number of received chunks that wait for the disk. */
+    private int writes;
+
     private long nextId;
 
     /** @param firstId higher than all that earlier starts of this node used */
@@ -147,7 +178,7 @@ final class SnapshotTransfers {
         }
         Outgoing transfer = new Outgoing(nextId++, source, consensus.term(), now);
         outgoing.put(follower.incarnation(), transfer);
-        readAndSend(follower.incarnation(), transfer, now);
+        fillWindow(follower.incarnation(), transfer, now);
     }
 
     /**
@@ -160,20 +191,39 @@ final class SnapshotTransfers {
                 .toList();
     }
 
-    private void readAndSend(UUID follower, Outgoing transfer, long now) {
-        if (transfer.reading) {
+    /** Returns the part of the window that each transfer may use, in chunks. */
+    private double windowPerTransfer() {
+        return throttle.window() / outgoing.size();
+    }
+
+    private void fillWindow(UUID follower, Outgoing transfer, long now) {
+        if (now - transfer.pausedUntil < 0) {
             return;
         }
-        transfer.reading = true;
-        transfer.paused = false;
-        transfer.sentAt = now;
-        transfer.logEnd = log.lastIndex();
-        long offset = transfer.offset;
+        boolean windowed = membership.formatLevels().supports(follower, Feature.TRANSFER_WINDOW);
+        int bytes = windowed ? CHUNK_BYTES : SINGLE_CHUNK_BYTES;
+        long chunks = windowed ? Math.max(1, Math.min(transfer.slowStart, (int) windowPerTransfer())) : 1;
+        // Other transfers may still use the larger parts that they had before this one began.
+        long free = MemoryLimits.SNAPSHOT_CHUNKS
+                - outgoing.values().stream().mapToLong(Outgoing::bytesInFlight).sum();
+        for (long room = Math.min(free, chunks * bytes - transfer.bytesInFlight()); room >= bytes; room -= bytes) {
+            readAndSend(follower, transfer, bytes, now);
+        }
+    }
+
+    private void readAndSend(UUID follower, Outgoing transfer, int bytes, long now) {
+        long offset = transfer.sentUpTo;
+        long restarts = transfer.restarts;
+        transfer.sentUpTo += bytes;
+        transfer.activeAt = now;
+        transfer.reads++;
         env.background().execute(() -> {
-            byte[] chunk = transfer.source.read(offset, CHUNK_BYTES);
+            byte[] chunk = transfer.source.read(offset, bytes);
             env.raftThread().accept(() -> {
-                transfer.reading = false;
-                if (outgoing.get(follower) == transfer && transfer.offset == offset) {
+                transfer.reads--;
+                // An empty chunk at the end lets a receiver whose disk was full try again.
+                boolean wanted = transfer.restarts == restarts && (chunk.length > 0 || offset == transfer.offset);
+                if (wanted && outgoing.get(follower) == transfer) {
                     membership.send(
                             follower,
                             new SnapshotChunk(
@@ -181,7 +231,7 @@ final class SnapshotTransfers {
                                     transfer.source.index(),
                                     transfer.id,
                                     offset,
-                                    chunk.length < CHUNK_BYTES,
+                                    chunk.length < bytes,
                                     chunk));
                 }
             });
@@ -202,20 +252,30 @@ final class SnapshotTransfers {
             consensus.snapshotSent(follower, transfer.source.index(), now);
             close(outgoing.remove(follower));
         } else if (progress.nextOffset() != transfer.offset && progress.nextOffset() >= 0) {
-            // The offset may decrease: a receiver that restarted or ran out of disk space starts over.
-            transfer.offset = progress.nextOffset();
-            if (log.lastIndex() == transfer.logEnd) {
-                readAndSend(follower, transfer, now);
-            } else {
-                transfer.paused = true;
-                transfer.pausedUntil = now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - transfer.sentAt));
-            }
+            advance(transfer, progress.nextOffset(), now);
+            fillWindow(follower, transfer, now);
         }
+    }
+
+    private void advance(Outgoing transfer, long offset, long now) {
+        if (offset < transfer.offset || offset > transfer.sentUpTo) {
+            // The receiver starts over after a restart or a lost write, and skips the messages that it has.
+            transfer.restartAt(offset);
+        } else {
+            transfer.offset = offset;
+            transfer.slowStart = Math.min(TransferThrottle.MAX_WINDOW, transfer.slowStart + 1);
+        }
+        double window = windowPerTransfer();
+        if (window < 1 && transfer.bytesInFlight() == 0) {
+            transfer.pausedUntil =
+                    now + Math.min(MAX_PAUSE_NANOS, Math.round((1 / window - 1) * (now - transfer.activeAt)));
+        }
+        transfer.activeAt = now; // the chunks in flight were queued behind the acknowledged one
     }
 
     /** Handles a chunk from the leader. */
     void onChunk(UUID leader, SnapshotChunk chunk, long now) {
-        if (writing) {
+        if (writes >= TransferThrottle.MAX_WINDOW) {
             return;
         }
         if (!consensus.snapshotOffered(leader, chunk.term(), chunk.index(), now)) {
@@ -231,6 +291,9 @@ final class SnapshotTransfers {
         if (current == null
                 || current.transferId() != chunk.transferId()
                 || !current.leader().equals(leader)) {
+            if (writes > 0) {
+                return; // closing the previous transfer would wait for the disk
+            }
             if (current != null) {
                 current.receiver().close();
             }
@@ -239,26 +302,28 @@ final class SnapshotTransfers {
         }
         Incoming into = current;
         receivedAt = now;
-        writing = true;
+        writes++;
         env.background().execute(() -> {
-            long next = -1;
+            Written result = Written.FAILED;
             try {
-                next = into.receiver().write(chunk.offset(), chunk.bytes());
+                long next = into.receiver().write(chunk.offset(), chunk.bytes());
+                result = new Written(next, into.receiver().complete());
             } finally {
-                long reached = next;
-                env.raftThread().accept(() -> onChunkWritten(into, reached));
+                Written written = result;
+                env.raftThread().accept(() -> onChunkWritten(into, written));
             }
         });
     }
 
-    private void onChunkWritten(Incoming from, long next) {
-        writing = false;
+    private void onChunkWritten(Incoming from, Written written) {
+        writes--;
+        long next = written.nextOffset();
         if (!from.equals(incoming)) {
             return;
         }
         if (next < 0) {
             abort(from);
-        } else if (from.receiver().complete()) {
+        } else if (written.complete()) {
             install(from, next);
         } else {
             membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, false));
@@ -285,7 +350,15 @@ final class SnapshotTransfers {
         from.receiver().close();
     }
 
+    /** Lets the throttle time the commits. */
+    void endOfBatch(long now) {
+        if (consensus.role() == RaftRole.LEADER) {
+            throttle.onBatch(log.lastIndex(), consensus.commitIndex(), now);
+        }
+    }
+
     void tick(long now) {
+        throttle.tick(!outgoing.isEmpty(), now);
         for (Map.Entry<UUID, Outgoing> e : List.copyOf(outgoing.entrySet())) {
             Outgoing transfer = e.getValue();
             if (now - transfer.progressAt >= TIMEOUT_NANOS) {
@@ -295,12 +368,15 @@ final class SnapshotTransfers {
                     backoffUntil.put(e.getKey(), now + STALLED_PAUSE_NANOS);
                 }
                 consensus.snapshotFailed(e.getKey(), now);
-            } else if (transfer.paused ? now - transfer.pausedUntil >= 0 : now - transfer.sentAt >= RESEND_NANOS) {
-                readAndSend(e.getKey(), transfer, now);
+            } else {
+                if (transfer.bytesInFlight() > 0 && transfer.reads == 0 && now - transfer.activeAt >= RESEND_NANOS) {
+                    transfer.restartAt(transfer.offset);
+                }
+                fillWindow(e.getKey(), transfer, now);
             }
         }
         Incoming abandoned = incoming;
-        if (abandoned != null && !writing && now - receivedAt >= TIMEOUT_NANOS) {
+        if (abandoned != null && writes == 0 && now - receivedAt >= TIMEOUT_NANOS) {
             abort(abandoned); // its leader is gone, or sends log entries instead
         }
     }
@@ -323,6 +399,7 @@ final class SnapshotTransfers {
         outgoing.clear();
         backoffUntil.clear();
         requested.clear();
+        throttle.onLeadershipLost();
     }
 
     void close() {

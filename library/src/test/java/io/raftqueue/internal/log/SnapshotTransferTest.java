@@ -87,6 +87,21 @@ class SnapshotTransferTest {
         }
     }
 
+    @Test
+    void chunkThatBeginsBeforeTheExpectedOffsetIsUsedFromThere() {
+        LogQueueModel leader = leader();
+        LogFixture f = open(new SimulatedDisk());
+        IncomingSnapshot receiver = f.log.receiveSnapshot();
+        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+            for (long at = 0; !receiver.complete(); at += 700) {
+                byte[] chunk = source.read(at, 1000);
+                assertThat(receiver.write(at, chunk)).isEqualTo(at + chunk.length);
+            }
+        }
+        receiver.install();
+        assertSameState(new LogQueueModel(f.log), leader, "overlapping chunks");
+    }
+
     /** Happens when a member returns after the entries that it lacks were compacted. */
     @Test
     void bodiesTheReceiverHasAreSkipped() {

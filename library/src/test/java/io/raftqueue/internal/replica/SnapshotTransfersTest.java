@@ -7,9 +7,11 @@ import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import java.util.List;
@@ -29,15 +31,14 @@ class SnapshotTransfersTest {
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Bootstrap());
     private final SnapshotTransfers transfers = core.transfers;
+    private int acknowledged;
 
     @BeforeEach
     void createMultiChunkSnapshot() {
         node.advance(core, 2_000);
-        Configuration now = core.consensus.configuration();
-        core.consensus.changeConfiguration(
-                new Configuration(now.clusterId(), List.of(now.member(IsolatedCore.SELF), LAGGING)), true, node.now);
-        for (int i = 1; i <= 8; i++) {
-            append(300 << 10);
+        addLearner(2);
+        for (int i = 1; i <= 40; i++) {
+            append(250 << 10);
         }
         core.snapshots.take();
         node.runDiskTasks();
@@ -52,56 +53,143 @@ class SnapshotTransfersTest {
     }
 
     @Test
-    void idleLeaderSendsChunksImmediately() {
-        transfers.begin(LAGGING, 0);
-        acknowledgeChunk(10);
-        acknowledgeChunk(20);
-        assertThat(chunks()).hasSize(3);
+    void windowGrowsWithEachResponseUpToTheLimit() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 20; responses++) {
+            assertThat(chunksInFlight()).isEqualTo(Math.min(responses + 1, TransferThrottle.MAX_WINDOW));
+            acknowledgeOldestChunk();
+        }
     }
 
     @Test
-    void busyLeaderPausesTwiceTheChunkTime() {
-        transfers.begin(LAGGING, 0);
-        append(100);
-        acknowledgeChunk(10);
-        assertThat(chunks()).as("client traffic has priority").hasSize(1);
-        transfers.tick(29 * MILLI);
-        assertThat(chunks()).hasSize(1);
-        transfers.tick(30 * MILLI);
-        assertThat(chunks()).hasSize(2);
-        acknowledgeChunk(40);
-        assertThat(chunks()).as("there was no client traffic in between").hasSize(3);
+    void olderReceiverGetsOneChunkAtATime() {
+        node.formatLevel = CommandCodec.LEVEL_10;
+        node.advance(core, 20);
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 5; responses++) {
+            assertThat(chunksInFlight()).isOne();
+            acknowledgeOldestChunk();
+        }
     }
 
     @Test
-    void pauseIsBounded() {
-        transfers.begin(LAGGING, 0);
-        append(100);
-        acknowledgeChunk(900);
-        transfers.tick(1_100 * MILLI);
-        assertThat(chunks()).hasSize(2);
+    void sendsThatCommitPromptlyCauseNoPause() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 20; responses++) {
+            append(100);
+            node.advance(core, 20);
+            acknowledgeOldestChunk();
+        }
+        assertThat(chunksInFlight()).isEqualTo(TransferThrottle.MAX_WINDOW);
+    }
+
+    @Test
+    void slowCommitsLeadToPausesUntilTheyRecover() {
+        transfers.begin(LAGGING, node.now);
+        var slow = new Member("slow", IsolatedCore.THIRD, "app3:3001", "", true);
+        core.consensus.changeConfiguration(core.consensus.configuration().with(slow), true, node.now);
+        node.advance(core, 800);
+        acknowledgeOldestChunk();
+        node.advance(core, 180);
+        assertThat(chunksInFlight()).isZero();
+        node.advance(core, 20);
+        assertThat(chunksInFlight()).as("a pause is bounded").isOne();
+
+        node.advance(core, 20);
+        acknowledgeOldestChunk();
+        node.advance(core, 20);
+        assertThat(chunksInFlight())
+                .as("a pause takes twice as long as the chunk")
+                .isZero();
+        node.advance(core, 20);
+        assertThat(chunksInFlight()).isOne();
+
+        var response = new AppendResponse(core.consensus.term(), core.log.lastIndex(), core.log.lastIndex());
+        core.consensus.receive(
+                new Envelope(IsolatedCore.CLUSTER, slow.incarnation(), IsolatedCore.SELF, response), node.now);
+        node.advance(core, 800);
+        acknowledgeOldestChunk();
+        assertThat(chunksInFlight()).isGreaterThan(1);
+    }
+
+    @Test
+    void allTransfersShareOneWindow() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 16; responses++) {
+            acknowledgeOldestChunk();
+        }
+        for (int i = 3; i < 15; i++) {
+            transfers.begin(addLearner(i), node.now);
+        }
+        while (chunksInFlight() > 13) {
+            assertThat(chunksInFlight()).isLessThanOrEqualTo(TransferThrottle.MAX_WINDOW);
+            acknowledgeOldestChunk();
+            transfers.tick(node.now);
+        }
+        assertThat(chunks().stream().map(SnapshotChunk::transferId).distinct()).hasSize(13);
+    }
+
+    @Test
+    void lostWindowIsResentOneChunkAtFirst() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 4; responses++) {
+            acknowledgeOldestChunk();
+        }
+        int sent = chunks().size();
+        node.advance(core, 1_500);
+        assertThat(chunks().subList(sent, chunks().size()))
+                .extracting(SnapshotChunk::offset)
+                .containsExactly(4L * SnapshotTransfers.CHUNK_BYTES);
+    }
+
+    @Test
+    void receiverQueuesOneWindowOfChunks() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 10; responses++) {
+            acknowledgeOldestChunk();
+        }
+        IsolatedCore lagging = new IsolatedCore();
+        ReplicaCore receiver = startReceiver(lagging);
+        assertThat(chunks()).hasSizeGreaterThan(TransferThrottle.MAX_WINDOW);
+
+        chunks().forEach(chunk -> receiver.transfers.onChunk(IsolatedCore.LEADER, chunk, 0));
+        lagging.runDiskTasks();
+
+        assertThat(lagging.sentMessages)
+                .filteredOn(SnapshotProgress.class::isInstance)
+                .hasSize(TransferThrottle.MAX_WINDOW)
+                .last()
+                .isEqualTo(new SnapshotProgress(chunks().get(0).transferId(), MemoryLimits.SNAPSHOT_CHUNKS, false));
+    }
+
+    private ReplicaCore startReceiver(IsolatedCore lagging) {
+        ReplicaCore receiver = lagging.start(new Begin.Join("app1:3001"));
+        lagging.receiveFromLeader(
+                receiver,
+                new AppendRequest(core.consensus.term(), 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        return receiver;
     }
 
     @Test
     void receiverThatStartsOverGetsTheFirstChunkAgain() {
-        transfers.begin(LAGGING, 0);
-        acknowledgeChunk(10);
+        transfers.begin(LAGGING, node.now);
+        acknowledgeOldestChunk();
         SnapshotChunk first = chunks().get(0);
 
-        transfers.onProgress(LAGGING.incarnation(), new SnapshotProgress(first.transferId(), 0, false), 20 * MILLI);
+        transfers.onProgress(LAGGING.incarnation(), new SnapshotProgress(first.transferId(), 0, false), node.now);
 
-        assertThat(chunks()).extracting(SnapshotChunk::offset).containsExactly(0L, (long) first.bytes().length, 0L);
-        assertThat(chunks().get(2).bytes()).isEqualTo(first.bytes());
+        long size = first.bytes().length;
+        assertThat(chunks()).extracting(SnapshotChunk::offset).containsExactly(0L, size, 2 * size, 0L);
+        assertThat(chunks().get(3).bytes()).isEqualTo(first.bytes());
     }
 
     @Test
     void abandonedTransferIsCleanedUp() {
-        transfers.begin(LAGGING, 0);
+        transfers.begin(LAGGING, node.now);
+        acknowledgeOldestChunk();
         SnapshotChunk first = chunks().get(0);
         IsolatedCore lagging = new IsolatedCore();
-        ReplicaCore receiver = lagging.start(new Begin.Join("app1:3001"));
-        lagging.receiveFromLeader(
-                receiver, new AppendRequest(first.term(), 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        ReplicaCore receiver = startReceiver(lagging);
         receiver.transfers.onChunk(IsolatedCore.LEADER, first, 0);
         lagging.runDiskTasks();
         assertThat(lagging.disk.list()).anyMatch(SnapshotTransfersTest::unfinished);
@@ -115,14 +203,25 @@ class SnapshotTransfersTest {
         return file.startsWith("carried-") && file.endsWith(".tmp");
     }
 
-    /** Acknowledges the latest chunk on behalf of the receiver. */
-    private void acknowledgeChunk(long atMillis) {
-        List<SnapshotChunk> chunks = chunks();
-        SnapshotChunk newest = chunks.get(chunks.size() - 1);
+    private Member addLearner(int number) {
+        var learner = new Member("node0" + number, new UUID(0, number), "localhost:" + number, "", false);
+        core.consensus.changeConfiguration(core.consensus.configuration().with(learner), true, node.now);
+        node.endOfBatch(core);
+        node.receivePresence(core, learner.incarnation(), learner.id(), learner.raftAddress());
+        node.advance(core, 20);
+        return learner;
+    }
+
+    private int chunksInFlight() {
+        return chunks().size() - acknowledged;
+    }
+
+    private void acknowledgeOldestChunk() {
+        SnapshotChunk oldest = chunks().get(acknowledged++);
         transfers.onProgress(
                 LAGGING.incarnation(),
-                new SnapshotProgress(newest.transferId(), newest.offset() + newest.bytes().length, false),
-                atMillis * MILLI);
+                new SnapshotProgress(oldest.transferId(), oldest.offset() + oldest.bytes().length, false),
+                node.now);
     }
 
     /** Appends a client's send. */
