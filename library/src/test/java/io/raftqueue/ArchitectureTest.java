@@ -158,6 +158,7 @@ class ArchitectureTest {
                 rule(
                         INTERNAL + "membership..",
                         BACKEND,
+                        INTERNAL + "spi..",
                         API,
                         INTERNAL + "text..",
                         INTERNAL + "command..",
@@ -209,6 +210,7 @@ class ArchitectureTest {
                 rule(
                         REPLICA + ".status..",
                         TIME,
+                        INTERNAL + "spi..",
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "text..",
@@ -223,6 +225,7 @@ class ArchitectureTest {
                 rule(
                         REPLICA,
                         BACKEND,
+                        INTERNAL + "spi..",
                         TIME,
                         API,
                         INTERNAL + "lifecycle..",
@@ -258,6 +261,7 @@ class ArchitectureTest {
                 rule(
                         REPLICA + ".runtime..",
                         BACKEND,
+                        INTERNAL + "spi..",
                         TIME,
                         API,
                         INTERNAL + "lifecycle..",

@@ -84,8 +84,8 @@ final class FollowerProgress {
         next = lastIndex + 1;
     }
 
-    boolean windowOpen(ConsensusOptions options) {
-        return inFlightEntries < options.windowEntries() && inFlightBytes < options.windowBytes();
+    boolean windowOpen(int windowEntries, long windowBytes) {
+        return inFlightEntries < windowEntries && inFlightBytes < windowBytes;
     }
 
     boolean idle() {

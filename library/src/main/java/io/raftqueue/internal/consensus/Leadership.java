@@ -15,12 +15,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The leader's state for one term: followers, proposals, heartbeats, commit index advancement and stepping down. */
 final class Leadership {
+    /** All learners together get this many windows, so that many standbys cannot fill the leader's heap with frames. */
+    private static final int LEARNER_WINDOWS = 4;
+
     final long term;
     final LeaderReads reads;
     final Replication replication;
     final Proposals proposals;
     private final Server server;
     private final Map<UUID, FollowerProgress> followers = new LinkedHashMap<>();
+    private int learners;
     private long noOpIndex;
     private boolean noOpDue;
     private boolean servingReported;
@@ -235,9 +239,24 @@ final class Leadership {
      * @param awaited the commit of entries beyond this index does not warrant a message
      */
     private void sendCommit(FollowerProgress f, long awaited) {
-        if (f.commitSent < Math.min(server.commitIndex, awaited)) {
+        if (f.commitSent < Math.min(server.commitIndex, awaited) && !isFrozenLearner(f)) {
             sendHeartbeat(f, 0);
         }
+    }
+
+    /** A message for each commit would fill the queue of its connection. The regular heartbeats still reach it. */
+    private boolean isFrozenLearner(FollowerProgress f) {
+        return !f.member.voter()
+                && server.now - f.lastContactAt
+                        > server.options.electionTimeoutMin().toNanos();
+    }
+
+    /** Returns how many payload bytes may be in flight to this follower. */
+    long windowBytes(FollowerProgress f) {
+        long window = server.options.windowBytes();
+        return f.member.voter() || learners <= LEARNER_WINDOWS
+                ? window
+                : Math.max(1, window * LEARNER_WINDOWS / learners);
     }
 
     boolean quorumAcked(long number) {
@@ -316,6 +335,7 @@ final class Leadership {
         if (c == null) {
             return;
         }
+        learners = c.members().size() - c.voters().size();
         for (Member m : c.members()) {
             FollowerProgress f = followers.get(m.incarnation());
             if (f != null) {

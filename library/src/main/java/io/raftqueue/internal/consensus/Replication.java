@@ -43,7 +43,9 @@ final class Replication {
 
     private void stream(FollowerProgress f) {
         long last = server.storage.lastIndex();
-        while (f.state == State.REPLICATE && f.next <= last && f.windowOpen(server.options)) {
+        while (f.state == State.REPLICATE
+                && f.next <= last
+                && f.windowOpen(server.options.windowEntries(), leadership.windowBytes(f))) {
             long freeWindow = Math.max(1, server.options.windowEntries() - f.inFlightEntries());
             List<Entry> entries = f.next < server.storage.firstIndex()
                     ? List.of()

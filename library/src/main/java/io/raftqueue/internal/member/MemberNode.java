@@ -25,6 +25,7 @@ import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -100,6 +101,16 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     public NodeStatus status() {
         return load.withConnections(replica.status());
+    }
+
+    @Override
+    public VoterStatus voterStatus() {
+        return replica.voterStatus();
+    }
+
+    @Override
+    protected void onClosing() {
+        replica.announceClosing();
     }
 
     @Override

@@ -193,10 +193,11 @@ public final class ClusterIdentity {
 
     /**
      * Whether this node was removed, and knows from its commit index or a leader that the removal is committed. Before
-     * that, the others may still need its vote, or need it as their leader (thesis 4.2.2).
+     * that, the others may still need its vote, or need it as their leader (thesis 4.2.2). A node with the
+     * {@code voters} option never counts as removed: it joins again by itself, and its calls wait for that.
      */
     public boolean removed() {
-        return leaving() && (consensus.configurationCommitted() || removalConfirmed);
+        return self.voters() == 0 && leaving() && (consensus.configurationCommitted() || removalConfirmed);
     }
 
     /**

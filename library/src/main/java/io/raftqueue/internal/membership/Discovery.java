@@ -6,7 +6,6 @@ import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
@@ -35,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class Discovery {
     private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long JOIN_MILLIS = TimeUnit.SECONDS.toMillis(10);
     /**
      * For this long, a node without data follows only its startup settings. After that it also joins a cluster that
      * knows it: a cluster contacts its members every second.
@@ -196,16 +194,7 @@ final class Discovery {
 
     /** Asks the node at this address to add this one. */
     private void requestJoin(String raftAddress) {
-        peers.send(
-                raftAddress,
-                null,
-                new Admin(
-                        MembershipRequests.SELF_JOIN_REQUEST_ID,
-                        Admin.Kind.JOIN,
-                        self.name(),
-                        self.raftAddress(),
-                        false,
-                        JOIN_MILLIS));
+        peers.send(raftAddress, null, MembershipRequests.selfJoin(self));
     }
 
     /** Handles another node's name and cluster. */

@@ -20,10 +20,13 @@ import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
+import io.raftqueue.internal.net.PeerMessage.LeaderReport;
 import io.raftqueue.internal.net.PeerMessage.MemberReport;
 import io.raftqueue.internal.net.PeerMessage.MemberState;
 import io.raftqueue.internal.net.PeerMessage.Presence;
+import io.raftqueue.internal.net.PeerMessage.VoterReport;
 import io.raftqueue.internal.net.PeerNetwork;
+import io.raftqueue.internal.spi.VoterStatus;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -54,6 +57,11 @@ public final class Membership {
         void onBootstrapped();
 
         void membersChanged();
+
+        /** Called when a change that the leader made by itself is committed. */
+        void changedAutomatically(VoterStatus.Change change);
+
+        long wallMillis();
 
         /** Reports a fatal error, whose message is meant for operators: the node must stop. */
         void fatal(RuntimeException cause);
@@ -93,6 +101,7 @@ public final class Membership {
     private final MemberHeaps heaps;
     private final Rejections rejections;
     private final Departure departure;
+    private final Voters voters;
 
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
@@ -146,8 +155,18 @@ public final class Membership {
         this.levels = new MemberLevels(peers);
         this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
         this.heaps = new MemberHeaps(self.name(), replica);
+        this.voters = new Voters(self, consensus, log, peers, health, reachability, replica::changedAutomatically);
         this.changes = new MembershipChanges(
-                self, consensus, this::greetJoiner, this::respond, reachability, peers, formats, heaps);
+                self,
+                consensus,
+                this::greetJoiner,
+                this::respond,
+                reachability,
+                peers,
+                formats,
+                heaps,
+                voters,
+                new VoterChanges(self, consensus, voters, health, reachability, this::sendReport, replica::wallMillis));
         this.rejections = new Rejections(consensus, peers);
         this.departure = new Departure(self.incarnation(), new DepartureSurroundings());
     }
@@ -206,6 +225,10 @@ public final class Membership {
         return departure;
     }
 
+    public Voters voters() {
+        return voters;
+    }
+
     public MemberHeaps heaps() {
         return heaps;
     }
@@ -235,6 +258,7 @@ public final class Membership {
         reachability.tick(now);
         discovery.tick(now);
         requests.tick(now);
+        voters.tick(now);
         changes.tick(now);
     }
 
@@ -275,6 +299,14 @@ public final class Membership {
         } else if (message instanceof MemberState state) {
             if (isFromMember(e)) {
                 departure.onState(e.sender(), state);
+            }
+        } else if (message instanceof VoterReport report) {
+            if (isFromMember(e)) {
+                voters.reports.onReport(e.sender(), report, now);
+            }
+        } else if (message instanceof LeaderReport report) {
+            if (isFromMember(e) && filter.isForSelf(e) && report.term() >= consensus.term()) {
+                voters.onLeaderReport(report);
             }
         } else if (message instanceof HelloResponse response) {
             onHelloResponse(e, response, now);
@@ -415,6 +447,10 @@ public final class Membership {
             if (response.outcome() == AdminResponse.Status.UNKNOWN_MEMBER) {
                 removedBy = from;
                 consensus.postponeElection(now);
+                if (voters.isEnabled()) { // the leader repeats its notice every second, until this node is back
+                    peers.send(from, MembershipRequests.selfJoin(self));
+                    return;
+                }
             }
             cluster.onJoinResponse(response, now);
         } else {
@@ -455,6 +491,14 @@ public final class Membership {
             requests.onResponse(response);
         } else {
             peers.send(raftAddress, requester, response);
+        }
+    }
+
+    private void sendReport(Member member, LeaderReport report) {
+        if (member.incarnation().equals(self.incarnation())) {
+            voters.onLeaderReport(report);
+        } else {
+            peers.send(member.incarnation(), member, report);
         }
     }
 

@@ -25,10 +25,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Carries out joins and removals on the leader, one server at a time (Raft thesis, 4.1). A new node is contacted, added
  * as a learner, and promoted to voter when it has caught up. A member with a new disk is replaced. Each step starts
- * from the latest configuration, so a new leader can continue at any point. Owned by the Raft thread.
+ * from the latest configuration, so a new leader can continue at any point. With the {@code voters} option,
+ * {@link VoterChanges} decides on promotions. Owned by the Raft thread.
  */
 final class MembershipChanges {
-    static final int MAX_MEMBERS = 7;
+    /** The limit with the {@code voters} option. Without it, every member votes. */
+    private static final int MAX_MEMBERS_WITH_STANDBYS = 16;
     /** The maximum number of concurrent requests. Further requesters must retry. */
     static final int MAX_TASKS = 256;
 
@@ -57,6 +59,8 @@ final class MembershipChanges {
     private final Peers peers;
     private final FormatLevels formats;
     private final MemberHeaps heaps;
+    private final Voters voters;
+    private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
      * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
@@ -85,7 +89,9 @@ final class MembershipChanges {
             Reachability reachability,
             Peers peers,
             FormatLevels formats,
-            MemberHeaps heaps) {
+            MemberHeaps heaps,
+            Voters voters,
+            VoterChanges automatic) {
         this.self = self;
         this.consensus = consensus;
         this.hello = hello;
@@ -94,6 +100,8 @@ final class MembershipChanges {
         this.peers = peers;
         this.formats = formats;
         this.heaps = heaps;
+        this.voters = voters;
+        this.automatic = automatic;
     }
 
     private boolean isLeader() {
@@ -160,6 +168,7 @@ final class MembershipChanges {
         tasks.values().forEach(t -> respond(t, new Verdict(Status.TRY_AGAIN, "")));
         tasks.clear();
         learners.clear();
+        automatic.onLeadershipLost();
     }
 
     void onReport(UUID member, long appliedIndex, long now) {
@@ -195,6 +204,9 @@ final class MembershipChanges {
             }
         }
         promote(now);
+        if (voters.isEnabled() && consensus.serving()) {
+            automatic.tick(now);
+        }
     }
 
     private void respond(MembershipTask task, Verdict verdict) {
@@ -255,7 +267,7 @@ final class MembershipChanges {
                 request.raftAddress(),
                 helloResponse.httpAddress(),
                 known != null && known.voter());
-        Verdict inUse = checkNotInUse(wanted, known != null, now);
+        Verdict inUse = checkNotInUse(wanted, known != null, helloResponse.clusterId() == null, now);
         if (inUse != null) {
             return inUse;
         }
@@ -275,10 +287,15 @@ final class MembershipChanges {
             }
         }
         if (!wanted.equals(known)) {
-            Configuration next = withoutReplaced(wanted).with(wanted);
-            return next.members().size() > MAX_MEMBERS
-                    ? conflict("the cluster has " + MAX_MEMBERS + " members, which is the maximum")
+            Configuration next = withoutReplaced(wanted, known != null).with(wanted);
+            int limit = voters.isEnabled() ? MAX_MEMBERS_WITH_STANDBYS : VoterPolicy.MAX_VOTERS;
+            return next.members().size() > Math.max(limit, current().members().size())
+                    ? conflict("the cluster has " + limit + " members, which is the maximum"
+                            + (voters.isEnabled() ? ": let further instances connect as clients" : ""))
                     : change(task, next, false, now);
+        }
+        if (automatic.standsBy(incarnation)) {
+            return new Verdict(Status.CATCHING_UP, request.id() + " is a standby");
         }
         return wanted.voter() && consensus.configurationCommitted() ? new Verdict(Status.DONE, "") : null;
     }
@@ -319,14 +336,25 @@ final class MembershipChanges {
     /**
      * Rejects an address or id that another member has; returns null if both are free. If {@code moved}, the member
      * itself responded at the new address, so its former owner has moved too, or is down.
+     *
+     * @param empty whether the node has never been in a cluster, so that it cannot be a member that was replaced
      */
-    private @Nullable Verdict checkNotInUse(Member wanted, boolean moved, long now) {
+    private @Nullable Verdict checkNotInUse(Member wanted, boolean moved, boolean empty, long now) {
         for (Member m : current().members()) {
             if (m.incarnation().equals(wanted.incarnation())) {
                 continue;
             }
             boolean sameAddress = m.raftAddress().equals(wanted.raftAddress());
             if (m.id().equals(wanted.id()) && !sameAddress) {
+                if (empty && automatic.isSilent(m)) {
+                    continue;
+                }
+                if (voters.isEnabled() && !reachability.isReachable(m, now)) {
+                    return conflict(wanted.id() + " is a member at " + m.raftAddress() + ", with another directory: "
+                            + (empty
+                                    ? "this node replaces it once it has not responded for a minute"
+                                    : "to replace it, start this node with an empty directory"));
+                }
                 return conflict(wanted.id() + " is a member at " + m.raftAddress()
                         + (reachability.isReachable(m, now)
                                 ? ", and runs there: give the node at " + wanted.raftAddress()
@@ -335,21 +363,27 @@ final class MembershipChanges {
                                         + ", start it with its own directory; if that is lost, remove " + wanted.id()
                                         + " first; if this is another node, give it another id"));
             }
-            if (!m.id().equals(wanted.id()) && sameAddress && !moved) {
+            if (!m.id().equals(wanted.id()) && sameAddress && !moved && !hasLeftItsAddress(m)) {
                 return conflict(wanted.raftAddress() + " is the address of member " + m.id());
             }
         }
         return null;
     }
 
+    /** Platforms reuse addresses. A closed voter that kept its vote would otherwise lock out the node that should take it. */
+    private boolean hasLeftItsAddress(Member member) {
+        return automatic.isSilent(member) && !voters.isListed(member);
+    }
+
     /**
-     * Returns the configuration without members of the same name but a different disk, which are being replaced. This
-     * is one step with adding the new learner, so that the cluster always knows the node, even if the leader fails.
+     * Returns the configuration without members of the same name or address but a different disk, which are being replaced.
+     * This is one step with adding the new learner, so that the cluster always knows the node, even if the leader fails.
      */
-    private Configuration withoutReplaced(Member wanted) {
+    private Configuration withoutReplaced(Member wanted, boolean moved) {
         Configuration next = current();
         for (Member m : current().members()) {
-            if (m.id().equals(wanted.id()) && !m.incarnation().equals(wanted.incarnation())) {
+            boolean displaced = !moved && m.raftAddress().equals(wanted.raftAddress());
+            if ((m.id().equals(wanted.id()) || displaced) && !m.incarnation().equals(wanted.incarnation())) {
                 next = next.without(m.incarnation());
             }
         }
@@ -374,6 +408,11 @@ final class MembershipChanges {
         if (current().without(target.incarnation()).voters().isEmpty()) {
             return conflict(
                     target.id() + " is the only voter, and has the only copy of all messages: join another node first");
+        }
+        if (voters.reports.targetOf(target.incarnation()) > 0
+                && (target.incarnation().equals(self.incarnation()) || reachability.isReachable(target, now))) {
+            return conflict(target.id()
+                    + " is running with the voters option, so it would join again by itself: stop it first");
         }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(
@@ -417,13 +456,12 @@ final class MembershipChanges {
             if (!m.voter()
                     && catchUpOf(m.incarnation(), now).advance(f, consensus.commitIndex(), now)
                     && formats.lastKnown(m) >= formats.required()
-                    && heaps.objection(m, current()) == null
-                    && consensus.configurationCommitted()) {
-                change(
-                        current().with(new Member(m.id(), m.incarnation(), m.raftAddress(), m.httpAddress(), true)),
-                        false,
-                        true,
-                        now);
+                    && heaps.objection(m, current()) == null) {
+                if (voters.isEnabled()) {
+                    automatic.onCaughtUp(m.incarnation(), now);
+                } else if (consensus.configurationCommitted()) {
+                    change(current().with(m.asVoter()), false, true, now);
+                }
             }
         }
     }

@@ -36,6 +36,8 @@ public final class MembershipRequests {
     /** The request id of a node that asks to join. Requests of members have larger ids. */
     public static final long SELF_JOIN_REQUEST_ID = 0;
 
+    private static final long SELF_JOIN_MILLIS = TimeUnit.SECONDS.toMillis(10);
+
     private static final class Pending {
         final Admin request;
         final CompletableFuture<JoinOutcome> caller;
@@ -77,6 +79,12 @@ public final class MembershipRequests {
         this.hasLeader = hasLeader;
         this.toLeader = toLeader;
         this.state = state;
+    }
+
+    /** Returns the request with which a node asks to be added. */
+    static Admin selfJoin(LocalNode self) {
+        return new Admin(
+                SELF_JOIN_REQUEST_ID, Admin.Kind.JOIN, self.name(), self.raftAddress(), false, SELF_JOIN_MILLIS);
     }
 
     public void add(

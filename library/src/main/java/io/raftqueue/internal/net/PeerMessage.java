@@ -6,6 +6,7 @@ import io.raftqueue.internal.text.ReleasedPhrase;
 import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -341,6 +342,8 @@ public sealed interface PeerMessage {
                 return response;
             }
             PeerMessage carried = MemberReport.parse(text);
+            carried = carried != null ? carried : VoterReport.parse(text);
+            carried = carried != null ? carried : LeaderReport.parse(text);
             return carried != null ? carried : Objects.requireNonNullElse(MemberState.parse(text), response);
         }
     }
@@ -412,6 +415,69 @@ public sealed interface PeerMessage {
                             Boolean.parseBoolean(fields.group(1)),
                             Boolean.parseBoolean(fields.group(2)),
                             Long.parseLong(fields.group(3)))
+                    : null;
+        }
+    }
+
+    /** States the sender's {@code voters} option, and whether it is closing. Later releases may append fields. */
+    record VoterReport(int target, boolean closing) implements Untagged {
+        private static final Pattern TEXT = Pattern.compile("voters=([1-9]\\d?) closing=(true|false)( .*)?");
+
+        @Override
+        public String text() {
+            return "voters=" + target + " closing=" + closing;
+        }
+
+        private static @Nullable VoterReport parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
+                    ? new VoterReport(Integer.parseInt(fields.group(1)), Boolean.parseBoolean(fields.group(2)))
+                    : null;
+        }
+    }
+
+    /**
+     * Tells a member where it stands with a leader that has the {@code voters} option. Later releases may insert fields
+     * before the change.
+     *
+     * @param index the entry from which the leader's configuration is in effect
+     * @param standbys the ids of the learners that are not catching up
+     * @param ready whether the receiver votes, or could be promoted and is not needed
+     * @param released whether the receiver is closing, and has no handover to wait for
+     * @param changeMillis the time of the change, in milliseconds since the epoch
+     * @param change the automatic change that led to the configuration, with its reason; otherwise empty
+     */
+    record LeaderReport(
+            long term,
+            long index,
+            List<String> standbys,
+            boolean ready,
+            boolean released,
+            long changeMillis,
+            String change)
+            implements Untagged {
+        private static final Pattern TEXT = Pattern.compile("term=(\\d{1,18}) index=(\\d{1,18}) standbys=(\\S*)"
+                + " ready=(true|false) released=(true|false) at=(-?\\d{1,18}) .*?change=(.*)");
+
+        @Override
+        public String text() {
+            return "term=" + term + " index=" + index + " standbys=" + String.join(",", standbys) + " ready=" + ready
+                    + " released=" + released + " at=" + changeMillis + " change=" + change;
+        }
+
+        private static @Nullable LeaderReport parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
+                    ? new LeaderReport(
+                            Long.parseLong(fields.group(1)),
+                            Long.parseLong(fields.group(2)),
+                            fields.group(3).isEmpty()
+                                    ? List.of()
+                                    : List.of(fields.group(3).split(",", -1)),
+                            Boolean.parseBoolean(fields.group(4)),
+                            Boolean.parseBoolean(fields.group(5)),
+                            Long.parseLong(fields.group(6)),
+                            PeerCodec.onOneLine(fields.group(7)))
                     : null;
         }
     }

@@ -9,6 +9,7 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.Shortage;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -27,6 +28,11 @@ public interface ClusterMember {
 
     /** Returns the status from local knowledge. Never blocks. */
     NodeStatus status();
+
+    /** Returns who votes and who stands by, from local knowledge. Never blocks. */
+    default VoterStatus voterStatus() {
+        return VoterStatus.NONE;
+    }
 
     /** Returns the id of this node's cluster, or null if it has none yet. Cheap, and never blocks. */
     default @Nullable UUID clusterId() {

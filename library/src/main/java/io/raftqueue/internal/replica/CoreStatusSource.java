@@ -67,7 +67,9 @@ final class CoreStatusSource implements StatusSource {
                         core.membership.joinProblem(),
                         cluster.awaitsOlderCluster(),
                         cluster.leaving(),
-                        cluster.removed()),
+                        cluster.removed(),
+                        core.membership.voters().status(now),
+                        core.membership.voters().mayStandBy()),
                 new ReplicaView.Disks(
                         health.storageFull(consensus.configuration(), consensus.leader(), now),
                         health.nearlyFull(consensus.configuration(), now),

@@ -32,6 +32,7 @@ import io.raftqueue.internal.replica.call.LinearizableReads;
 import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
+import io.raftqueue.internal.spi.VoterStatus;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -392,6 +393,16 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     @Override
     public void membersChanged() {
         env.events().membersChanged();
+    }
+
+    @Override
+    public void changedAutomatically(VoterStatus.Change change) {
+        env.events().changedAutomatically(change);
+    }
+
+    @Override
+    public long wallMillis() {
+        return env.wallMillis().getAsLong();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.WorkerActivity;
+import io.raftqueue.internal.spi.VoterStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the events of a {@link ReplicaCore} on the Raft thread, and must not block. */
@@ -11,6 +12,9 @@ public interface ReplicaEvents {
     void leaderChanged(@Nullable String leaderId, long term);
 
     void membersChanged();
+
+    /** Called when a change of the membership that the leader made by itself is committed. */
+    default void changedAutomatically(VoterStatus.Change change) {}
 
     void queuesChanged();
 

@@ -243,8 +243,24 @@ public final class ReplicaFacade {
         core.membership.reachability().transferLeadershipTo(id, core.now());
     }
 
+    /** Lets the leader give this member's vote to a standby, if the {@code voters} option is set. */
+    public void announceClosing() {
+        core.membership.voters().beginClosing(core.now());
+    }
+
+    /** Returns whether this closing member has no handover of its vote to wait for. Call it repeatedly. */
+    public boolean hasHandedOver() {
+        return !core.membership.voters().isHandingOver(core.now());
+    }
+
+    /** Whether the majority will count this member after it has closed, although nothing says that it will return. */
+    public boolean isUnlistedVoter() {
+        return core.membership.voters().isUnlistedVoter();
+    }
+
     /** Begins a graceful shutdown, after this node's workers have drained. */
     public void beginDeparture() {
+        announceClosing();
         core.membership.departure().begin(core.now());
     }
 

@@ -90,6 +90,14 @@ public interface InternalNode extends RaftNode {
 
     // Local state. These methods never block.
 
+    /**
+     * Returns who votes and who stands by. Listeners get {@link io.raftqueue.NodeListener#membersChanged} once it has a new
+     * change.
+     */
+    default VoterStatus voterStatus() {
+        return VoterStatus.NONE;
+    }
+
     /** Whether all members are known to support the feature. */
     boolean supports(Feature feature);
 

@@ -87,6 +87,11 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public VoterStatus voterStatus() {
+        return inner == null ? VoterStatus.NONE : inner.voterStatus();
+    }
+
+    @Override
     public void limitStay(Duration time) {
         if (inner != null) {
             inner.limitStay(time);

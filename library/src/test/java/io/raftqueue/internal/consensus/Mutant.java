@@ -77,7 +77,9 @@ public enum Mutant {
                     "Inbox",
                     "UUID senderCluster = e.clusterId();",
                     "UUID senderCluster = null; if (true) return true;")),
-    SENDS_WITHOUT_BOUND("C9", change("Replication", "&& f.windowOpen(server.options)", "")),
+    SENDS_WITHOUT_BOUND(
+            "C9",
+            change("Replication", "&& f.windowOpen(server.options.windowEntries(), leadership.windowBytes(f))", "")),
     FORGETS_ITS_VOTE("E4", change("SimulatedCluster", "boolean forgetsVotes;", "boolean forgetsVotes = true;")),
     KNOWS_MEMBERS_BY_NAME_ONLY(
             "E13", change("SimulatedCluster", "boolean identityByName;", "boolean identityByName = true;")),

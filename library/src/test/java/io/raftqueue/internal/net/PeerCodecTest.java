@@ -50,6 +50,10 @@ public class PeerCodecTest {
 
     private static final Envelope STATE = from(new PeerMessage.MemberState(false, true, 22_000));
 
+    private static final Envelope VOTERS = from(new PeerMessage.VoterReport(3, true));
+    private static final Envelope LEADER =
+            from(new PeerMessage.LeaderReport(7, 12, List.of("b", "c"), true, false, 99, "a was demoted"));
+
     static Envelope from(PeerMessage message) {
         return new Envelope(CLUSTER, SENDER, "node01", "app1:3001", TARGET, message);
     }
@@ -132,8 +136,26 @@ public class PeerCodecTest {
     }
 
     @Test
+    void reportsOfTheVotersOptionAreEncodedLikeAReportAndMayGainFields() {
+        String standing = "term=7 index=12 standbys=b,c ready=true released=false at=99 ";
+        assertThat(PeerCodec.encode(VOTERS)).isEqualTo(untagged("voters=3 closing=true"));
+        assertThat(PeerCodec.encode(LEADER)).isEqualTo(untagged(standing + "change=a was demoted"));
+
+        for (String added : List.of("", "zone=b ")) {
+            assertThat(PeerCodec.decode(untagged(("voters=3 closing=true " + added).trim())))
+                    .isEqualTo(VOTERS);
+            assertThat(PeerCodec.decode(untagged(standing + added + "change=a was demoted")))
+                    .isEqualTo(LEADER);
+        }
+    }
+
+    private static byte[] untagged(String text) {
+        return PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, text)));
+    }
+
+    @Test
     void everyMessageIsPinned() {
-        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE))
+        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE, VOTERS, LEADER))
                         .<Class<?>>map(envelope -> envelope.message().getClass()))
                 .containsAll(Stream.of(PeerMessage.class, PeerMessage.Untagged.class)
                         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))

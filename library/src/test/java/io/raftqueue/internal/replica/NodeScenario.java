@@ -23,7 +23,7 @@ final class NodeScenario {
     static final String QUEUE = "default";
     private static final int STEP_MILLIS = 10;
 
-    final SimulatedNodes nodes = new SimulatedNodes(1);
+    final SimulatedNodes nodes;
     /** Called with the recipient before each message is delivered. Returning false drops the message. */
     BiPredicate<SimulatedMember, PeerMessage> network = (to, message) -> true;
 
@@ -36,9 +36,15 @@ final class NodeScenario {
      * @param retainedBytes how much of its log each member retains for lagging peers
      */
     NodeScenario(int voters, long retainedBytes) {
+        this(new SimulatedNodes(1));
         nodes.logOptions = nodes.logOptions.withRetainedBytes(retainedBytes);
         nodes.bootstrap(voters);
         within(30, () -> leader() != null);
+    }
+
+    /** Starts no member. */
+    NodeScenario(SimulatedNodes nodes) {
+        this.nodes = nodes;
     }
 
     @Nullable

@@ -21,6 +21,7 @@ import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -72,6 +73,11 @@ final class SimulatedMember extends NoOpEvents {
 
     /** The heap of its next start. */
     long heapBytes = 1L << 40;
+
+    /** The {@code voters} option of its next start; 0 for none. */
+    int voters;
+    /** Whether it is gone for good, so that another member may have its address. */
+    boolean retired;
 
     boolean up;
     /** Whether the data directory has been opened before. */
@@ -152,6 +158,12 @@ final class SimulatedMember extends NoOpEvents {
             }
         }
 
+        /** Every host name stands for all running members, as that of a headless service does. */
+        @Override
+        public List<String> resolve(String raftAddress) {
+            return nodes.members.stream().filter(m -> m.up).map(m -> m.address).toList();
+        }
+
         @Override
         public int formatLevel(String raftAddress) {
             for (SimulatedMember other : nodes.members) {
@@ -194,7 +206,7 @@ final class SimulatedMember extends NoOpEvents {
                         directory::adoptCluster,
                         formerAddresses(),
                         null,
-                        0),
+                        voters),
                 nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
                 nodes.engines.onStart(slot).newFactory(name),
                 log,

@@ -8,41 +8,46 @@ import java.util.Arrays;
 
 /** The links between the members of a {@link SimulatedNodes} cluster, each an ordered queue of in-flight messages. */
 final class SimulatedNetwork {
-    private static final int SLOTS = SimulatedNodes.SLOTS;
     private static final int CODEC_INTERVAL = 32;
 
     private record Frame(PeerMessage.Envelope message, long arrivalTime) {}
 
     private final SimulatedNodes nodes;
     private final ArrayDeque<Frame>[][] links;
-    private final boolean[][] cut = new boolean[SLOTS][SLOTS];
+    private final boolean[][] cut;
     /**
      * The time at which each sender finishes transmitting bulk data, and control messages, which do not wait for data.
      */
-    private final long[][] busyUntil = new long[2][SLOTS];
+    private final long[][] busyUntil;
 
-    private final long[] sentBytes = new long[SLOTS];
-    private final long[][] queued = new long[SLOTS][SLOTS];
+    private final long[] sentBytes;
+    private final long[][] queued;
     private long sent;
 
     /** The total outbound bandwidth of a member. Zero means unlimited, and bytes are then not counted. */
     long bytesPerSecond;
 
     /** The bandwidth for bulk data to each member behind a slow link, or 0. Unused with {@link #bytesPerSecond}. */
-    final long[] inboundBytesPerSecond = new long[SLOTS];
+    final long[] inboundBytesPerSecond;
 
-    private final long[] inboundBusyUntil = new long[SLOTS];
+    private final long[] inboundBusyUntil;
 
     long oneWayNanos;
     /** Mutant switch: if false, heartbeats queue behind bulk data. */
     boolean separateBulkChannel = true;
 
     @SuppressWarnings({"unchecked", "rawtypes"})
-    SimulatedNetwork(SimulatedNodes nodes) {
+    SimulatedNetwork(SimulatedNodes nodes, int slots) {
         this.nodes = nodes;
-        links = new ArrayDeque[SLOTS][SLOTS];
+        cut = new boolean[slots][slots];
+        busyUntil = new long[2][slots];
+        sentBytes = new long[slots];
+        queued = new long[slots][slots];
+        inboundBytesPerSecond = new long[slots];
+        inboundBusyUntil = new long[slots];
+        links = new ArrayDeque[slots][slots];
         for (ArrayDeque<Frame>[] row : links) {
-            for (int i = 0; i < SLOTS; i++) {
+            for (int i = 0; i < links.length; i++) {
                 row[i] = new ArrayDeque<>();
             }
         }
@@ -125,7 +130,7 @@ final class SimulatedNetwork {
 
     /** Drops the messages to a crashed member. Messages that it sent earlier may still arrive. */
     void dropAllOf(int slot) {
-        for (int i = 0; i < SLOTS; i++) {
+        for (int i = 0; i < links.length; i++) {
             clear(i, slot);
             if (nodes.random.nextBoolean()) {
                 clear(slot, i);

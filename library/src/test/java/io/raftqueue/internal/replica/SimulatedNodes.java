@@ -56,7 +56,7 @@ final class SimulatedNodes {
 
     final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
-    final SimulatedNetwork network = new SimulatedNetwork(this);
+    final SimulatedNetwork network;
     boolean tracing;
     ConsensusOptions options = OPTIONS;
     LogOptions logOptions = SimulatedMember.SMALL_LOG;
@@ -102,6 +102,12 @@ final class SimulatedNodes {
     private long nextUuid = 1;
 
     SimulatedNodes(long seed) {
+        this(seed, SLOTS);
+    }
+
+    /** @param slots how many members can ever be created */
+    SimulatedNodes(long seed, int slots) {
+        network = new SimulatedNetwork(this, slots);
         random = new NodeRandom(seed);
     }
 
@@ -247,7 +253,7 @@ final class SimulatedNodes {
             return;
         }
         for (SimulatedMember m : members) {
-            if (m.address.equals(to)) {
+            if (m.address.equals(to) && !m.retired) {
                 PeerMessage.Envelope carried = interceptor.apply(message);
                 if (carried != null) {
                     network.send(from.slot, m.slot, carried);

@@ -47,6 +47,7 @@ import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.replica.status.ShortageMonitor;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.Shortage;
@@ -536,6 +537,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
+    public VoterStatus voterStatus() {
+        return published.view().cluster().voters();
+    }
+
+    @Override
     public @Nullable UUID clusterId() {
         return published.view().cluster().id();
     }
@@ -621,6 +627,12 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     }
 
     @Override
+    public void changedAutomatically(VoterStatus.Change change) {
+        ClusterEventLog.logChange(id(), change);
+        membersChanged();
+    }
+
+    @Override
     public void queuesChanged() {
         notifyListeners(NodeListener::queuesChanged);
     }
@@ -651,6 +663,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public WorkerActivity workerActivity() {
         return workers.get();
+    }
+
+    @Override
+    public void announceClosing() {
+        stack.raft.execute(core::announceClosing, () -> {});
     }
 
     @Override

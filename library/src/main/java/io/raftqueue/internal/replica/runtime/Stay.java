@@ -6,11 +6,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a closing replica running for as long as {@link io.raftqueue.internal.membership.Departure} says. Thread-safe. */
+/**
+ * Keeps a closing replica running until it has handed over its vote, and for as long as
+ * {@link io.raftqueue.internal.membership.Departure} says. Thread-safe.
+ */
 final class Stay {
     private static final Logger LOG = LoggerFactory.getLogger(Stay.class);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -43,20 +47,43 @@ final class Stay {
     /** Blocks until no other member needs this one. An interrupt does not end the wait, and is kept. */
     void untilNotNeeded() {
         raft.execute(core::beginDeparture, () -> {});
+        if (core.status().view().cluster().voters().target() > 0) {
+            awaitHandover();
+        }
         if (core.allQueueStats().stream().allMatch(queue -> queue.deliveries().leased() == 0)) {
             return;
         }
         long start = clock.nanoTime();
         boolean logged = false;
-        while (!isOver() && !mayLeave()) {
+        while (!isOver() && !ask(core::mayLeave)) {
             if (!logged && clock.nanoTime() - start >= NOTICE_NANOS) {
                 logged = true;
                 LOG.info("node {} keeps running while other members finish their jobs: they need its vote", id);
             }
-            var paused = new CompletableFuture<Boolean>();
-            var unused = timer.schedule(() -> paused.complete(true), POLL_NANOS, TimeUnit.NANOSECONDS);
-            paused.join();
+            pause();
         }
+    }
+
+    private void awaitHandover() {
+        while (!isOver() && !ask(core::hasHandedOver)) {
+            pause();
+        }
+        raft.execute(this::warnIfStillVoting, () -> {});
+    }
+
+    private void warnIfStillVoting() {
+        if (core.isUnlistedVoter()) {
+            LOG.warn(
+                    "node {} closes with its vote, because no standby has taken it: keep its directory until it runs"
+                            + " again, or another instance has replaced it",
+                    id);
+        }
+    }
+
+    private void pause() {
+        var paused = new CompletableFuture<Boolean>();
+        var unused = timer.schedule(() -> paused.complete(true), POLL_NANOS, TimeUnit.NANOSECONDS);
+        paused.join();
     }
 
     private boolean isOver() {
@@ -64,9 +91,10 @@ final class Stay {
         return limit != null && clock.nanoTime() - limit >= 0;
     }
 
-    private boolean mayLeave() {
+    /** Asks the Raft thread whether a wait is over. It is if that thread has stopped or is blocked. */
+    private boolean ask(BooleanSupplier over) {
         var answer = new CompletableFuture<Boolean>();
-        raft.execute(() -> answer.complete(core.mayLeave()), () -> answer.complete(true));
+        raft.execute(() -> answer.complete(over.getAsBoolean()), () -> answer.complete(true));
         Future<?> timeout = timer.schedule(() -> answer.complete(true), BLOCKED_NANOS, TimeUnit.NANOSECONDS);
         boolean may = answer.join();
         timeout.cancel(false);

@@ -4,6 +4,7 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
@@ -79,6 +80,11 @@ public final class ClusterEventLog implements AutoCloseable {
                 CHECK_INTERVAL_MILLIS,
                 CHECK_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
+    }
+
+    /** Logs at once, on the caller's thread, because a node that hands over its vote closes before the next check. */
+    public static void logChange(String self, VoterStatus.Change change) {
+        LOG.info("{} sees a change of the members: {}", self, change.description());
     }
 
     public void check(long now) {

@@ -114,7 +114,8 @@ final class Readiness {
             return new NotReady(
                     ErrorCode.NO_LEADER,
                     "no contact with the leader for "
-                            + TimeText.rounded(f.leadership().leaderSilentMillis()));
+                            + TimeText.rounded(f.leadership().leaderSilentMillis())
+                            + (f.cluster().mayStandBy() ? silentVoters(f) : ""));
         }
         if (f.disks().full()) {
             return new NotReady(
@@ -190,7 +191,7 @@ final class Readiness {
                 : null;
     }
 
-    /** Returns why this node is not a voter of a cluster, or null if it is. */
+    /** Returns why this node is neither a voter nor a standby of a cluster, or null if it is one. */
     private @Nullable NotReady nonVoterReason(ReplicaView f) {
         UUID self = source.self().incarnation();
         if (f.cluster().configuration() == null) {
@@ -202,13 +203,19 @@ final class Readiness {
         if (f.cluster().removed()) {
             return new NotReady(ErrorCode.REMOVED, "removed from cluster " + cluster);
         }
+        if (f.cluster().leaving() && f.cluster().voters().target() > 0) {
+            return f.cluster().joinProblem() != null
+                    ? new NotReady(f.cluster().joinProblem())
+                    : new NotReady(
+                            ErrorCode.CATCHING_UP, "joining cluster " + cluster + " again, which has removed it");
+        }
         if (f.cluster().leaving()) {
             return new NotReady(
                     ErrorCode.REMOVED,
                     "being removed from cluster " + cluster
                             + ", which is not known to be committed: do not stop it yet");
         }
-        if (f.cluster().configuration().isVoter(self)) {
+        if (f.cluster().configuration().isVoter(self) || f.cluster().mayStandBy()) {
             return null;
         }
         boolean noLeaderContact =

@@ -4,6 +4,7 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.JoinProblem;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.Shortage;
 import java.util.List;
 import java.util.UUID;
@@ -38,7 +39,9 @@ public record ReplicaView(
             @Nullable JoinProblem joinProblem,
             boolean awaitsOlderCluster,
             boolean leaving,
-            boolean removed) {}
+            boolean removed,
+            VoterStatus voters,
+            boolean mayStandBy) {}
 
     /**
      * The disk space of the members.

@@ -1,0 +1,176 @@
+package io.raftqueue.internal.membership;
+
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.VoterPolicy.Option;
+import io.raftqueue.internal.net.PeerMessage.LeaderReport;
+import io.raftqueue.internal.spi.VoterStatus;
+import io.raftqueue.internal.spi.VoterStatus.Change;
+import io.raftqueue.internal.spi.VoterStatus.Duty;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Every member's part in the {@code voters} option. From the leader's reports it learns who stands by, why the membership
+ * changed, and when this member may close. {@link VoterChanges} is the leader's part. Owned by the Raft thread.
+ */
+public final class Voters {
+    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final int MAX_CHANGES = 20;
+
+    final VoterReports reports;
+
+    private final LocalNode self;
+    private final int target;
+    private final Set<String> listed;
+    private final Consensus consensus;
+    private final SegmentedLog log;
+    private final Reachability reachability;
+    private final Consumer<Change> onChange;
+
+    /** The reports of changes that this member has not seen committed, by their index. */
+    private final TreeMap<Long, LeaderReport> announced = new TreeMap<>();
+
+    private final ArrayDeque<Change> changes = new ArrayDeque<>();
+    private List<String> standbys = List.of();
+
+    /** The leader's last report, until this member has committed the configuration that it describes. */
+    private @Nullable LeaderReport pending;
+
+    private boolean confirmed;
+    private boolean released;
+    private @Nullable Long closingSince;
+
+    Voters(
+            LocalNode self,
+            Consensus consensus,
+            SegmentedLog log,
+            Peers peers,
+            PeerHealth health,
+            Reachability reachability,
+            Consumer<Change> onChange) {
+        this.self = self;
+        this.target = self.voters();
+        this.listed = self.listed();
+        this.consensus = consensus;
+        this.log = log;
+        this.reachability = reachability;
+        this.onChange = onChange;
+        this.reports = new VoterReports(self.incarnation(), target, peers, health);
+    }
+
+    boolean isEnabled() {
+        return target > 0;
+    }
+
+    int target() {
+        return target;
+    }
+
+    boolean isListed(Member member) {
+        return listed.contains(member.id());
+    }
+
+    void onLeaderReport(LeaderReport report) {
+        pending = report;
+        if (!report.change().isEmpty()
+                && (changes.isEmpty() || report.index() > changes.getLast().index())) {
+            announced.put(report.index(), report);
+            if (announced.size() > MAX_CHANGES) {
+                announced.pollFirstEntry();
+            }
+        }
+    }
+
+    void tick(long now) {
+        Configuration members = consensus.configuration();
+        if (members == null) {
+            return;
+        }
+        reports.tick(members, now);
+        LeaderReport report = pending;
+        if (report != null && report.index() <= consensus.commitIndex()) {
+            pending = null;
+            confirmed |= isEnabled() && report.ready();
+            released = report.released();
+            standbys = report.standbys();
+        }
+        confirmed &= members.member(self.incarnation()) != null;
+        while (!announced.isEmpty() && announced.firstKey() <= consensus.commitIndex()) {
+            record(announced.pollFirstEntry().getValue());
+        }
+    }
+
+    private void record(LeaderReport report) {
+        long term = log.termAt(report.index());
+        if (term == report.term() || term == -1) { // otherwise a later leader has replaced the entry
+            var change = new Change(report.index(), Instant.ofEpochMilli(report.changeMillis()), report.change());
+            changes.add(change);
+            if (changes.size() > MAX_CHANGES) {
+                changes.remove();
+            }
+            onChange.accept(change);
+        }
+    }
+
+    /**
+     * Whether this member may be ready without a vote: since it started or last joined, it has been a voter, or a leader
+     * has confirmed that it could be promoted and is not needed.
+     */
+    public boolean mayStandBy() {
+        return confirmed;
+    }
+
+    /** Announces this member's shutdown, so that the leader gives its vote to a standby. May be repeated. */
+    public void beginClosing(long now) {
+        if (isEnabled() && closingSince == null) {
+            closingSince = now;
+            reports.beginClosing();
+        }
+    }
+
+    /** Whether this member is closing, and should keep running until the leader has demoted it or has let it go. */
+    public boolean isHandingOver(long now) {
+        Long since = closingSince;
+        Member me = consensus.member(self.incarnation());
+        if (since == null || me == null || isListed(me) || released || now - since >= HANDOVER_NANOS) {
+            return false;
+        }
+        UUID leader = consensus.leader();
+        return (leader == null || reports.optionOf(leader) != Option.UNSET)
+                && status(now).toleratedFailures() >= 0;
+    }
+
+    /** Whether this member is unlisted and votes, so that the majority still counts it after it has closed. */
+    public boolean isUnlistedVoter() {
+        Member me = consensus.member(self.incarnation());
+        return isEnabled() && me != null && me.voter() && !isListed(me);
+    }
+
+    public VoterStatus status(long now) {
+        Configuration configuration = consensus.configuration();
+        List<VoterStatus.Member> members = configuration == null
+                ? List.of()
+                : configuration.members().stream().map(m -> describe(m, now)).toList();
+        return new VoterStatus(target, members, List.copyOf(changes));
+    }
+
+    private VoterStatus.Member describe(Member member, long now) {
+        UUID id = member.incarnation();
+        return new VoterStatus.Member(
+                member.id(),
+                member.voter() ? Duty.VOTER : standbys.contains(member.id()) ? Duty.STANDBY : Duty.CATCHING_UP,
+                id.equals(self.incarnation()) || reachability.isReachable(member, now),
+                isListed(member),
+                reports.isClosing(id));
+    }
+}

@@ -1,0 +1,82 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.consensus.Configuration;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Real cores with the {@code voters} option under random faults, which hit whenever a swap is under way. */
+@Tag("deterministic")
+@Tag("slow")
+class VoterSimulationTest {
+    static LongStream seeds() {
+        long first = Long.getLong("voters.seed", 0);
+        return LongStream.range(first, first + Integer.getInteger("voters.runs", 8));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void theClusterRecoversByItselfWithEveryConfirmedMessage(long seed) {
+        boolean withList = seed % 2 == 0;
+        int target = seed % 8 < 6 ? 3 : 5;
+        var fleet = new Fleet(seed, target, withList);
+        fleet.awaitReady(fleet.add(2));
+        List<SimulatedMember> all = fleet.running();
+        for (int fault = 0; fault < 25; fault++) {
+            injectFault(fleet, all.get(fleet.nodes.random.nextInt(all.size())));
+            runUntilChange(fleet, fleet.nodes.random.nextInt(8) == 0 ? 6_500 : fleet.nodes.random.nextInt(300));
+        }
+
+        // Everything stops. With a list, only the listed instances return.
+        fleet.running().forEach(member -> fleet.nodes.crash(member, true));
+        fleet.nodes.network.heal();
+        List<SimulatedMember> back = withList ? all.subList(0, target) : all;
+        back.forEach(fleet::start);
+        fleet.awaitReady(back);
+
+        fleet.within(
+                70, () -> fleet.voters().size() == target && fleet.members().size() == back.size());
+        assertThat(back.stream().map(member -> member.name)).containsAll(fleet.voters());
+        fleet.checkMessages();
+    }
+
+    private static void injectFault(Fleet fleet, SimulatedMember member) {
+        int choice = fleet.nodes.random.nextInt(10);
+        SimulatedMember leader = fleet.scenario.leaderOrNull();
+        if (!member.up) {
+            fleet.start(member);
+        } else if (member.paused) {
+            member.paused = false;
+        } else if (choice < 3) {
+            fleet.signal(member);
+        } else if (choice == 3) {
+            fleet.nodes.crash(member, true);
+        } else if (choice == 4 && leader != null) {
+            fleet.kill(leader);
+        } else if (choice == 5) {
+            fleet.nodes.isolate(leader == null || fleet.nodes.random.nextBoolean() ? member : leader);
+        } else if (choice == 6) {
+            member.paused = true;
+        } else {
+            fleet.nodes.network.heal();
+            fleet.nodes.members.stream().filter(m -> !m.up).forEach(fleet::start);
+        }
+    }
+
+    /** Returns early when the leader is between the two commits of a swap. */
+    private static void runUntilChange(Fleet fleet, int steps) {
+        fleet.nodes.network.oneWayNanos = fleet.nodes.random.nextInt(3) * 10L * SimulatedNodes.MILLI;
+        for (int i = 0; i < steps; i++) {
+            fleet.step();
+            SimulatedMember leader = fleet.scenario.leaderOrNull();
+            Configuration members = leader == null ? null : leader.core.consensus.configuration();
+            if (members != null && members.voters().size() % 2 == 0 && fleet.nodes.random.nextInt(4) == 0) {
+                return;
+            }
+        }
+    }
+}
