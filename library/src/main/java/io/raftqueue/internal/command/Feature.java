@@ -73,7 +73,9 @@ public enum Feature {
     /** A member accepts the next chunks of a snapshot while it writes one. */
     TRANSFER_WINDOW(CommandCodec.LEVEL_11),
     /** A member tells the others when it is closing. */
-    MEMBER_STATES(CommandCodec.LEVEL_11);
+    MEMBER_STATES(CommandCodec.LEVEL_11),
+    /** A member reports damage, and supplies the bodies that another one has lost. */
+    REPAIR(CommandCodec.LEVEL_11);
 
     private final int level;
 

@@ -39,6 +39,11 @@ public interface RaftStorage {
      */
     List<Entry> entries(long from, long to, int maxBytes);
 
+    /** Like {@link #entries}, but returns none if they are committed and damaged. A follower then gets a snapshot instead. */
+    default List<Entry> entriesIfIntact(long from, long to, int maxBytes) {
+        return entries(from, to, maxBytes);
+    }
+
     /**
      * Returns the internal entries between {@code from} and {@code to}, inclusive. Implementations may override this to
      * avoid reading the others.

@@ -49,7 +49,7 @@ final class Replication {
             long freeWindow = Math.max(1, server.options.windowEntries() - f.inFlightEntries());
             List<Entry> entries = f.next < server.storage.firstIndex()
                     ? List.of()
-                    : server.storage.entries(
+                    : server.storage.entriesIfIntact(
                             f.next, Math.min(last, f.next + freeWindow - 1), server.options.batchBytes());
             append(f, entries);
         }

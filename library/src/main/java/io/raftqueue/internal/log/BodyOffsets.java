@@ -95,6 +95,7 @@ final class BodyOffsets {
         for (Segment file : parts.indexedFiles()) {
             boolean due = file.compacted || (file.isSummarized() && file.lastIndex() < beforeEntry);
             if (due
+                    && !file.damaged
                     && file.offsetsBytes == 0
                     && file.liveMessages() > 0
                     && isScattered(file)

@@ -34,18 +34,28 @@ final class BodyStore {
         this.format = format;
     }
 
-    /** Returns the body of a message, or null if it is no longer stored. */
+    /**
+     * Returns the body of a message, or null if it is no longer stored.
+     *
+     * @throws MissingBodiesException if it is lost until a repair
+     */
     byte @Nullable [] body(long queueUid, long id) {
-        List<byte[]> bodies = bodies(queueUid, id, 0);
-        return bodies == null ? null : bodies.get(0);
+        try {
+            List<byte[]> bodies = bodies(queueUid, id, 0);
+            return bodies == null ? null : bodies.get(0);
+        } catch (MissingBodiesException missing) {
+            throw parts.damage.forCaller(missing);
+        }
     }
 
     /**
      * Returns the body of a message and possibly those of the next ids, or null if it is no longer stored.
      *
      * @param wantedBytes how many bytes of this and the following messages the caller is going to read
+     * @throws MissingBodiesException if the body is lost; the log has not failed
      */
-    private @Nullable List<byte[]> bodies(long queueUid, long id, int wantedBytes) {
+    @Nullable
+    List<byte[]> bodies(long queueUid, long id, int wantedBytes) {
         MessageIndex.Place tried = null;
         while (true) { // a compaction or an installed snapshot may move the body during the read
             QueueBodies queue = parts.messages.queue(queueUid);
@@ -57,10 +67,25 @@ final class BodyStore {
                 return bodies;
             }
             MessageIndex.Place place = parts.messages.locate(queue, id, true);
-            bodies = place == null ? null : read(queue, id, place, wantedBytes);
+            try {
+                bodies = place == null ? null : read(queue, id, place, wantedBytes);
+            } catch (MissingBodiesException missing) {
+                if (tried != null && place != null && tried.file() == place.file()) {
+                    throw missing;
+                } // otherwise a repair may have moved it
+            }
             boolean unmoved = place == null || (tried != null && tried.file() == place.file());
-            if (bodies != null || (unmoved && queue == parts.messages.queue(queueUid))) {
+            if (bodies != null) {
                 return bodies;
+            }
+            if (unmoved && queue == parts.messages.queue(queueUid)) {
+                if (parts.messages.locate(queue, id, true) == null) {
+                    parts.damage.checkUnlocated(queue, id);
+                    return null;
+                }
+                if (place != null) {
+                    return null;
+                }
             }
             tried = place;
         }
@@ -174,8 +199,27 @@ final class BodyStore {
      * ends with the message that reaches {@value CompactedFileWriter#RECORD_BYTES} bytes, or after {@value
      * #MAX_BATCH_MESSAGES} messages. Receivers apply the same rule to compute the stream offset after messages that
      * they already have.
+     *
+     * @throws MissingBodiesException if a body is lost until a repair
      */
     byte @Nullable [] record(MessageRange wanted) {
+        try {
+            return readRecord(wanted);
+        } catch (MissingBodiesException missing) {
+            throw parts.damage.forCaller(missing);
+        }
+    }
+
+    /** Like {@link #record}, but also returns null if a body is lost. */
+    byte @Nullable [] recordIfIntact(MessageRange wanted) {
+        try {
+            return readRecord(wanted);
+        } catch (MissingBodiesException missing) {
+            return null;
+        }
+    }
+
+    private byte @Nullable [] readRecord(MessageRange wanted) {
         List<byte[]> found = new ArrayList<>();
         Iterator<byte[]> read = Collections.emptyIterator();
         long bytes = 0;

@@ -142,7 +142,8 @@ final class CompactedFile {
     private byte[] payload(long ordinal, FailureGate gate, String path) throws IOException {
         SegmentCursor cursor = records.before(segment, ordinal, RecordFinder.POINT_BUFFER);
         if (cursor.next() != SegmentCursor.ReadResult.RECORD || cursor.entry().index() != ordinal) {
-            throw gate.fail(
+            throw gate.failRead(
+                    segment.name,
                     "reading a compacted body",
                     new CorruptLogException(
                             path,
@@ -168,7 +169,7 @@ final class CompactedFile {
             if (segment.isClosed()) {
                 return null; // as in LogReader
             }
-            throw gate.fail("reading " + segment.name, e);
+            throw gate.failRead(segment.name, "reading " + segment.name, e);
         } finally {
             segment.release();
         }

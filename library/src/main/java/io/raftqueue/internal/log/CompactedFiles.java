@@ -34,8 +34,12 @@ final class CompactedFiles {
             try {
                 file = open(name);
             } catch (CorruptLogException | WrongDirectoryException invalid) {
-                parts.reportCorruption(invalid);
-                damaged.add(name);
+                if (parts.damage.mayBeSetAside(name, invalid)) {
+                    parts.damage.setAside(name, invalid);
+                } else {
+                    parts.reportCorruption(invalid);
+                    damaged.add(name);
+                }
                 continue;
             }
             if (file.installedWith > snapshotIndex) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * LOCK                        held while open; names the owner
  * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook;
- *                             3 and 4: see {@link StoredTransport}
+ *                             3 and 4: see {@link StoredTransport}; 5 to 8: as 1 to 4, and bodies are missing
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
  * durable                     {@link DurableWatermark}: the durable watermark of the log
@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * carried-000000000001.seg    {@link CompactedFile}: bodies without their entries
  * *.offsets                   {@link BodyOffsets} of a segment or compacted file; optional, rebuilt if lost
  * snapshot-000000000001.snap  {@link SnapshotFile}: the state without the bodies
+ * repair-state                {@link DamageFile}: which bodies are missing, if FORMAT says so
  * reserve                     space that is released when the disk is full
  * restored                    {@link RestoredFile}: other nodes may have newer data
  * former-addresses            {@link FormerAddressesFile}: where the cluster ran before this node got another members list
@@ -39,7 +40,10 @@ import org.jspecify.annotations.Nullable;
 public final class DataDirectory implements AutoCloseable {
     static final String FORMAT_FILE = "FORMAT";
     static final String TEMPORARY = ".tmp";
-    static final int FORMAT = 4;
+    static final int FORMAT = 8;
+    /** Added to the format number while the {@link DamageFile} is valid. */
+    private static final int DAMAGE_FLAG = 4;
+
     private static final String FORMAT_PREFIX = "raftqueue-data ";
     private static final Pattern FORMAT_LINE = Pattern.compile(FORMAT_PREFIX + "[0-9]{1,6}");
     private static final int MAX_FORMAT_LINE_LENGTH = 64;
@@ -49,6 +53,7 @@ public final class DataDirectory implements AutoCloseable {
             TermAndVote.NAME,
             DiskReserve.NAME,
             RestoredFile.NAME,
+            DamageFile.NAME,
             FormerAddressesFile.NAME);
 
     private final DiskDirectory disk;
@@ -180,20 +185,49 @@ public final class DataDirectory implements AutoCloseable {
 
     private static void writeFormat(DiskDirectory disk, int format) throws IOException {
         try (DiskFile file = disk.create(FORMAT_FILE + TEMPORARY)) {
-            file.writeFully(ByteBuffer.wrap((FORMAT_PREFIX + format + "\n").getBytes(StandardCharsets.US_ASCII)), 0);
+            file.writeFully(formatLine(format), 0);
             file.force();
         }
         disk.rename(FORMAT_FILE + TEMPORARY, FORMAT_FILE);
         disk.sync();
     }
 
+    private static ByteBuffer formatLine(int format) {
+        return ByteBuffer.wrap((FORMAT_PREFIX + format + "\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    static boolean hasDamageFlag(DiskDirectory disk) throws IOException {
+        return readFormat(disk, disk.list()) > DAMAGE_FLAG;
+    }
+
+    /** Changes one digit in place, which is atomic and needs no disk space. */
+    static void writeDamageFlag(DiskDirectory disk, boolean damaged) throws IOException {
+        int format = withDamageFlag(readFormat(disk, disk.list()), damaged);
+        try (DiskFile file = disk.open(FORMAT_FILE)) {
+            if (file.size() == formatLine(format).remaining()) {
+                file.writeFully(formatLine(format), 0);
+                file.force();
+                return;
+            }
+        }
+        writeFormat(disk, format); // another program has changed the line end
+    }
+
+    private static int withDamageFlag(int format, boolean damaged) {
+        return (format > DAMAGE_FLAG ? format - DAMAGE_FLAG : format) + (damaged ? DAMAGE_FLAG : 0);
+    }
+
     static StoredTransport checkFormat(DiskDirectory disk, List<String> names) throws IOException {
+        return StoredTransport.ofFormat(withDamageFlag(readFormat(disk, names), false));
+    }
+
+    private static int readFormat(DiskDirectory disk, List<String> names) throws IOException {
         if (!names.contains(FORMAT_FILE)) {
             if (names.contains(IdentityFile.NAME)) {
                 throw new CorruptLogException(
                         disk, FORMAT_FILE, -1, "it is missing, though there is " + IdentityFile.NAME);
             }
-            return StoredTransport.DIRECT;
+            return 1;
         }
         String line;
         try (DiskFile file = disk.open(FORMAT_FILE)) {
@@ -209,7 +243,7 @@ public final class DataDirectory implements AutoCloseable {
         if (format < 1) {
             throw new CorruptLogException(disk, FORMAT_FILE, 0, "it names no format");
         }
-        return StoredTransport.ofFormat(format);
+        return format;
     }
 
     /** Reads the transport that a directory last used; the direct one if it is new. */
@@ -220,7 +254,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Durably records the transport that is about to be used. */
     public void recordTransport(StoredTransport transport) throws IOException {
         if (transport != transportOf(disk)) {
-            writeFormat(disk, transport.format);
+            writeFormat(disk, withDamageFlag(transport.format, hasDamageFlag(disk)));
         }
     }
 
@@ -276,7 +310,7 @@ public final class DataDirectory implements AutoCloseable {
                 throw new WrongDirectoryException("data directory " + disk.path() + " holds no data of a cluster");
             }
             // An older release would resume in the old cluster and drop the new one.
-            writeFormat(disk, transportOf(disk).format);
+            writeFormat(disk, withDamageFlag(transportOf(disk).format, hasDamageFlag(disk)));
             // Skip past lost ids first. After a crash here, ids jump ahead in the old cluster, which is harmless.
             RestoredFile.create(disk);
             identity.adoptCluster(clusterId, true);

@@ -13,6 +13,7 @@ final class FailureGate {
 
     private volatile boolean closed;
     private volatile @Nullable Consumer<Throwable> listener;
+    private volatile @Nullable LogDamage damage;
 
     /**
      * @param nonFatal whether a failure affects only the failing call, because this log acknowledges nothing
@@ -52,6 +53,18 @@ final class FailureGate {
         if (failure != null) {
             throw new LogFailedException("the log in " + path + " has failed before: " + failure.getMessage(), failure);
         }
+    }
+
+    /** From now on, reports unreadable files to {@code repairs}, which decides whether they fail the log. */
+    void reportUnreadableTo(LogDamage repairs) {
+        damage = repairs;
+    }
+
+    /** Like {@link #fail}, for a read of a file that may only make bodies missing. */
+    LogException failRead(String file, String operation, Throwable failure) {
+        LogDamage repairs = closed || cause != null ? null : damage;
+        LogException missing = repairs == null ? null : repairs.onUnreadable(file, failure);
+        return missing != null ? missing : fail(operation, failure);
     }
 
     /** Records a failure and returns the exception for the caller to throw. */

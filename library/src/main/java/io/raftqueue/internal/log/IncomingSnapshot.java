@@ -266,7 +266,7 @@ public final class IncomingSnapshot implements AutoCloseable {
             MessageRange nextRange = current();
             byte[] payload = nextRange == null
                     ? null
-                    : parts.bodies.record(new MessageRange(
+                    : parts.bodies.recordIfIntact(new MessageRange(
                             nextRange.queueUid(),
                             nextRange.firstId() + receivedInRange,
                             nextRange.count() - receivedInRange));

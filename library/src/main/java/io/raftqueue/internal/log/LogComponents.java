@@ -1,11 +1,14 @@
 package io.raftqueue.internal.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +32,22 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 final class LogComponents {
+    /** Why the log is opened, which decides what damage it tolerates. */
+    enum Purpose {
+        /** For a node that continues in its cluster. */
+        MEMBER,
+        /** For a node that has no cluster yet, or starts a new one. */
+        ALONE,
+        /** A dry run that rejects all damage. */
+        INSPECTION,
+        /** A dry run that continues with the readable data after corruption. */
+        SALVAGE;
+
+        boolean runs() {
+            return this == MEMBER || this == ALONE;
+        }
+    }
+
     final DiskDirectory disk;
     final UUID incarnation;
     final LogOptions options;
@@ -55,26 +74,26 @@ final class LogComponents {
     final SnapshotStore snapshots;
     final long lastTime;
     final @Nullable String discardedTail;
+    final Purpose purpose;
     final boolean salvage;
+    final LogDamage damage;
     private @Nullable String corruption;
 
     LogComponents(DiskDirectory disk, UUID incarnation, LogOptions options, BodyReader format, Executor background)
             throws IOException {
-        this(disk, incarnation, options, format, background, false);
+        this(disk, incarnation, options, format, background, Purpose.INSPECTION);
     }
 
-    /**
-     * @param salvage whether to continue with the readable data after corruption; for inspection only
-     */
     LogComponents(
             DiskDirectory disk,
             UUID incarnation,
             LogOptions options,
             BodyReader format,
             Executor background,
-            boolean salvage)
+            Purpose purpose)
             throws IOException {
-        this.salvage = salvage;
+        this.purpose = purpose;
+        this.salvage = purpose == Purpose.SALVAGE;
         this.disk = disk;
         this.incarnation = incarnation;
         this.options = options;
@@ -88,6 +107,7 @@ final class LogComponents {
         this.metadata = new MetadataCache(options.metadataCacheBytes());
         this.records = new RecordFinder(disk, checksum, metadata);
         SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
+        this.damage = new LogDamage(this, purpose == Purpose.MEMBER && hasPeers(snapshot));
         RecoveredLog read = new RecoveredLog(this, snapshot);
         LogRecovery recovery = new LogRecovery(this, snapshot, read);
         recovery.run();
@@ -110,7 +130,22 @@ final class LogComponents {
         this.writer = new LogWriter(this, read.last());
         this.snapshots = new SnapshotStore(this, snapshot);
         removeOrphans();
+        if (purpose.runs()) {
+            damage.refresh();
+            gate.reportUnreadableTo(damage);
+        }
         preallocation.preallocateAsync();
+    }
+
+    private static boolean hasPeers(SnapshotFile snapshot) {
+        try {
+            Configuration members = snapshot.snapshot().index() == 0
+                    ? null
+                    : InternalEntryCodec.decode(snapshot.snapshot().configuration());
+            return members != null && members.members().size() > 1;
+        } catch (IllegalArgumentException malformed) {
+            return false; // the replica reports it when it loads the snapshot
+        }
     }
 
     private static TermAndVote openState(DiskDirectory disk, Checksum checksum) throws IOException {
@@ -129,6 +164,7 @@ final class LogComponents {
     private void recoverMessages(SnapshotFile snapshot, Map<Segment, RunTable.Region> summaries) throws IOException {
         long index = snapshot.snapshot().index();
         compacted.recover(index);
+        damage.markRecordedFiles();
         for (Map.Entry<Segment, RunTable.Region> summary : summaries.entrySet()) {
             recoverRuns(summary.getKey(), summary.getValue(), index);
         }
@@ -137,7 +173,10 @@ final class LogComponents {
             recoverRuns(last, snapshot.runsInFile(), index);
         }
         try {
-            messages.reset(snapshot.queues(), List.of(), indexedFiles());
+            List<Segment> holders = new ArrayList<>(indexedFiles());
+            holders.sort(
+                    Comparator.comparing(file -> !file.damaged)); // the copies of an interrupted repair take precedence
+            messages.reset(snapshot.queues(), List.of(), holders);
         } catch (IllegalArgumentException e) {
             reportInvalidRuns(index, e);
         }
@@ -148,11 +187,16 @@ final class LogComponents {
         for (LiveQueue queue : snapshot.queues()) {
             long missing = messages.missing(queue);
             if (missing > 0) {
-                reportCorruption(new CorruptLogException(
+                var error = new CorruptLogException(
                         disk,
                         SnapshotFile.fileName(snapshot.snapshot().index()),
                         -1,
-                        missing + " messages of queue " + queue.uid() + " wait by it, but are in no segment"));
+                        missing + " messages of queue " + queue.uid() + " wait by it, but are in no segment");
+                if (damage.isToleratedAtStart()) {
+                    damage.onBodiesLost(error);
+                } else {
+                    reportCorruption(error);
+                }
             }
         }
     }
@@ -297,6 +341,7 @@ final class LogComponents {
         for (Segment segment : old) {
             disk.delete(SegmentSummary.fileName(segment));
         }
+        damage.clearIfRepaired();
         preallocation.preallocateAsync();
     }
 

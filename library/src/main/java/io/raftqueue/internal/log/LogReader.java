@@ -236,14 +236,15 @@ final class LogReader {
             if (segment.isClosed()) {
                 return null; // an interrupt closed the file, and a deleted one cannot be opened again
             }
-            throw parts.gate.fail("reading entry " + index + " from " + segment.name, e);
+            throw parts.gate.failRead(segment.name, "reading entry " + index + " from " + segment.name, e);
         } finally {
             segment.release();
         }
     }
 
     private LogException corruption(Segment segment, SegmentCursor cursor, long index) {
-        return parts.gate.fail(
+        return parts.gate.failRead(
+                segment.name,
                 "reading entry " + index,
                 new CorruptLogException(
                         parts.disk,

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <li>a log that ends before the {@link DurableWatermark} or before the snapshot's index is corrupt;
  * <li>any other invalid record is a torn write and is overwritten with zeros.
  * </ul>
+ *
+ * <p>A member of a cluster can do without a damaged segment that its snapshot covers: see {@link LogDamage}.
  */
 final class LogRecovery {
 
@@ -26,6 +28,8 @@ final class LogRecovery {
     private final long snapshotIndex;
     private final long snapshotTerm;
     private final long firstSegment;
+    private final long firstNeededEntry;
+    private final long runsFrom;
     private final long durableWatermark;
     private final RecoveredLog recovered;
 
@@ -43,6 +47,8 @@ final class LogRecovery {
         this.snapshotIndex = snapshot.snapshot().index();
         this.snapshotTerm = snapshot.snapshot().term();
         this.firstSegment = snapshot.firstSegment();
+        this.firstNeededEntry = snapshot.firstNeededEntry();
+        this.runsFrom = snapshot.runsFrom();
         this.durableWatermark = parts.watermark.read(parts.state.generation());
         this.recovered = read;
     }
@@ -84,6 +90,17 @@ final class LogRecovery {
     private boolean read(Segment segment, List<Segment> later) throws IOException {
         if (recovered.loadSummary(segment, names)) {
             recovered.add(segment);
+            return true;
+        }
+        if (recovered.last() + 1 < runsFrom
+                && parts.damage.isToleratedAtStart()
+                && precedesSnapshot(segment.sequence)
+                && !isZeroed(segment, SegmentHeader.BYTES)) {
+            parts.damage.setAside(
+                    segment.name,
+                    new CorruptLogException(
+                            parts.disk, SegmentSummary.fileName(segment), -1, "it is missing or cannot be read"));
+            segment.close();
             return true;
         }
         SegmentCursor end = recovered.scan(segment, parts.state.truncatingFrom());
@@ -137,6 +154,10 @@ final class LogRecovery {
                 try {
                     SegmentHeader.check(SegmentHeader.Kind.LOG, parts.disk, file, parts.incarnation, parts.checksum);
                 } catch (CorruptLogException | WrongDirectoryException invalid) {
+                    if (parts.damage.mayBeSetAside(name, invalid) && precedesSnapshot(sequence)) {
+                        parts.damage.setAside(name, invalid);
+                        continue;
+                    }
                     parts.reportCorruption(invalid); // a salvage relies on the checksums of the records
                 }
                 if (file.size() >= SegmentHeader.BYTES) {
@@ -145,6 +166,25 @@ final class LogRecovery {
             }
         }
         return found;
+    }
+
+    /**
+     * Whether the snapshot covers all entries of this segment. The proof is an intact record of a later segment, because a damaged one
+     * cannot tell where it ends.
+     */
+    private boolean precedesSnapshot(long sequence) throws IOException {
+        for (String name : names) {
+            if (SegmentHeader.sequenceOf(name) > sequence) {
+                try (DiskFile file = parts.disk.open(name)) {
+                    var cursor = new SegmentCursor(
+                            file, SegmentHeader.BYTES, file.size(), parts.checksum, RecordFinder.POINT_BUFFER);
+                    if (cursor.verifyNext() == SegmentCursor.ReadResult.RECORD) {
+                        return cursor.header().index() <= firstNeededEntry;
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     private boolean atPendingTruncation() {

@@ -216,7 +216,10 @@ public final class MessageIndex {
             return new Place(null, location, 1);
         }
         QueueBodies.StoredGroup found = queue.lastFound;
-        if (found == null || !found.runs().contains(id) || found.file().liveMessages() == 0) {
+        if (found == null
+                || !found.runs().contains(id)
+                || found.file().liveMessages() == 0
+                || found.file().damaged) { // a repair moves only some messages of a file
             found = find(queue, id, mayBlock);
             queue.lastFound = found;
         }
@@ -316,7 +319,39 @@ public final class MessageIndex {
                 - readable(waiting).stream().mapToLong(MessageRange::count).sum();
     }
 
-    private List<MessageRange> readable(MessageRange wanted) {
+    /** Returns the wanted messages whose locations are known, and are not in a file that is known to be damaged. */
+    List<MessageRange> inUndamagedFiles(MessageRange wanted) {
+        QueueBodies queue = queues.get(wanted.queueUid());
+        return queue == null
+                ? List.of()
+                : queue.locatedWithin(wanted.firstId(), wanted.end(), number -> {
+                    Segment file = files.get(number);
+                    return file != null && !file.damaged;
+                });
+    }
+
+    /** Returns the uids of the queues that have messages in this segment's entries after the newest snapshot. */
+    List<Long> queuesUnstoredIn(Segment segment) {
+        return queues.values().stream()
+                .filter(queue -> !segment.compacted && queue.hasUnstored(segment.firstIndex(), segment.lastIndex()))
+                .map(queue -> queue.uid)
+                .toList();
+    }
+
+    /** Forgets the locations in these files. Their messages stay, without bodies. */
+    void unassign(Set<Segment> lost) {
+        for (QueueBodies queue : queues.values()) {
+            for (Extents.Extent extent : queue.extentsWithin(0, Long.MAX_VALUE)) {
+                if (lost.contains(files.get(extent.file()))) {
+                    subtract(queue.assign(
+                            new MessageRange(queue.uid, extent.from(), extent.to() - extent.from()), Extents.NONE));
+                }
+            }
+        }
+    }
+
+    /** Returns the wanted messages that are readable, in order. */
+    List<MessageRange> readable(MessageRange wanted) {
         QueueBodies queue = queues.get(wanted.queueUid());
         return queue == null ? List.of() : queue.locatedWithin(Math.max(wanted.firstId(), queue.floor()), wanted.end());
     }

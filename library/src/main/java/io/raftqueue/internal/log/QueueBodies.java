@@ -5,6 +5,7 @@ import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -223,9 +224,18 @@ final class QueueBodies {
     }
 
     /** Returns the messages with {@code from <= id < to} whose locations are known, in order. */
-    synchronized List<MessageRange> locatedWithin(long from, long to) {
+    List<MessageRange> locatedWithin(long from, long to) {
+        return locatedWithin(from, to, file -> true);
+    }
+
+    /** Like {@link #locatedWithin(long, long)}, but of the files only those with the selected numbers count. */
+    synchronized List<MessageRange> locatedWithin(long from, long to, LongPredicate files) {
         List<MessageRange> found = new ArrayList<>();
-        extents.within(from, to).forEach(extent -> addRange(extent.from(), extent.to(), found));
+        for (Extents.Extent extent : extents.within(from, to)) {
+            if (files.test(extent.file())) {
+                addRange(extent.from(), extent.to(), found);
+            }
+        }
         if (unstored != null) {
             addRange(Math.max(from, unstored.firstId), Math.min(to, next), found);
         }
@@ -245,6 +255,10 @@ final class QueueBodies {
         account.other.addAndGet(extents.memoryBytes() - before);
         lastFound = null;
         return previous;
+    }
+
+    synchronized List<Extents.Extent> extentsWithin(long from, long to) {
+        return extents.within(from, to);
     }
 
     synchronized long fileOf(long id) {

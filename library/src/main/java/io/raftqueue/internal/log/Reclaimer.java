@@ -155,6 +155,7 @@ final class Reclaimer {
         examined.keySet().removeIf(Segment::isClosed);
         closeIdle();
         parts.writer.storeCommitted();
+        parts.damage.clearIfRepaired();
         parts.reserve.replenish();
     }
 
@@ -177,6 +178,8 @@ final class Reclaimer {
             action.write();
         } catch (DiskFullException diskFull) {
             // The files stay as they are, and the next call tries again.
+        } catch (MissingBodiesException missing) {
+            // The file is recorded as damaged now, so the next call leaves it to the repair.
         } catch (IOException e) {
             throw parts.gate.fail("reclaiming space", e);
         } finally {
@@ -225,11 +228,7 @@ final class Reclaimer {
      * Returns the full segments whose entries are not needed, neither for a restart of this node nor by another member.
      */
     private List<Segment> candidates() throws IOException {
-        SnapshotFile snapshot = parts.snapshots.newest();
-        // The last entry of the snapshot stays, because the log may be truncated right after it, and must have a last
-        // entry.
-        long last = Math.min(snapshot.snapshot().index(), snapshot.runsFrom()) - 1;
-        List<Segment> candidates = new ArrayList<>(parts.writer.fullSegmentsUpTo(last));
+        List<Segment> candidates = new ArrayList<>(segmentsBeforeSnapshot());
         long laggingBytes = 0;
         for (Segment segment : candidates) {
             laggingBytes += segment.lastIndex() < retainedFrom ? 0 : segment.capacity;
@@ -237,12 +236,46 @@ final class Reclaimer {
         for (long freeSpace = retentionBudget(laggingBytes); !candidates.isEmpty(); ) { // the newest are retained
             Segment newest = candidates.get(candidates.size() - 1);
             freeSpace -= newest.capacity;
-            if (newest.lastIndex() < retainedFrom || freeSpace < 0) {
+            if (newest.lastIndex() < retainedFrom || freeSpace < 0 || newest.damaged) {
                 break;
             }
             candidates.remove(candidates.size() - 1);
         }
         return candidates;
+    }
+
+    private List<Segment> segmentsBeforeSnapshot() {
+        return parts.writer.fullSegmentsUpTo(parts.snapshots.newest().firstNeededEntry() - 1);
+    }
+
+    /** See {@link SegmentedLog#discardBodies}. */
+    void discardBodies() {
+        parts.snapshots.publishing.lock();
+        try {
+            parts.gate.check();
+            parts.damage.beforeLosingBodies(parts.snapshots.newest().snapshot().index());
+            abortTransfers();
+            List<Segment> segments = segmentsBeforeSnapshot();
+            Set<Segment> lost = new HashSet<>(segments);
+            parts.compacted.all().forEach(file -> lost.add(file.segment));
+            parts.messages.unassign(lost);
+            toDelete = List.of();
+            emptied.clear();
+            for (CompactedFile file : parts.compacted.all()) {
+                parts.compacted.remove(file);
+            }
+            delete(segments);
+            parts.damage.refresh();
+        } catch (DiskFullException e) {
+            throw new NoSpaceException(
+                    "not enough disk space to record the missing bodies in " + parts.disk.path() + " (" + e.getMessage()
+                            + ")",
+                    e);
+        } catch (IOException e) {
+            throw parts.gate.fail("discarding the bodies", e);
+        } finally {
+            parts.snapshots.publishing.unlock();
+        }
     }
 
     /** Returns how many bytes of log may be retained for lagging members, given that they lack {@code laggingBytes}. */
@@ -330,6 +363,7 @@ final class Reclaimer {
         long live = file.liveMessages();
         Examination last = examined.get(file);
         return live > 0
+                && !file.damaged
                 && live * Integer.BYTES
                         <= maxBytes // subscribers share slots, so the locations alone could fill the heap
                 && (last == null
@@ -378,7 +412,7 @@ final class Reclaimer {
     /** Returns the oldest similar files that fit into one, provided that there are enough similar ones. */
     private List<CompactedFile> mergeCandidates(Set<Segment> excluded, Predicate<Segment> similar) {
         List<CompactedFile> files = parts.compacted.all().stream()
-                .filter(file -> similar.test(file.segment) && !excluded.contains(file.segment))
+                .filter(file -> !file.segment.damaged && similar.test(file.segment) && !excluded.contains(file.segment))
                 .limit(MAX_MERGED_FILES)
                 .toList();
         if (files.size() < MERGE_FACTOR) {

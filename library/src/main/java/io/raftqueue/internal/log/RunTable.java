@@ -126,6 +126,11 @@ final class RunTable {
         return table;
     }
 
+    /** Returns a table without runs. */
+    static RunTable empty(RecordFinder files, FailureGate gate) {
+        return new RunTable(files, gate, new Region("", 0, 0));
+    }
+
     private void loadIfItFits(DiskFile file) throws IOException {
         // The marks take at most half as much as the groups.
         if (isTiny() || cache.canPin(region.length() * 3L / 2)) {
@@ -353,7 +358,7 @@ final class RunTable {
             if (retired) {
                 return null;
             }
-            throw gate.fail("reading " + region.file(), e);
+            throw gate.failRead(region.file(), "reading " + region.file(), e);
         }
         cache.putBlock(this, number, block);
         return block;
@@ -367,7 +372,8 @@ final class RunTable {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, bytes.length);
         if ((int) crc.getValue() != checksums[block]) {
-            throw gate.fail(
+            throw gate.failRead(
+                    region.file(),
                     "reading " + region.file(),
                     new CorruptLogException(disk, region.file(), position, "the checksum of its index does not match"));
         }

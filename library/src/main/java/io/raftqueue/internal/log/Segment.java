@@ -41,6 +41,8 @@ final class Segment {
 
     /** The size of the file of {@link BodyOffsets}, or 0 if there is no usable one. */
     volatile long offsetsBytes;
+    /** Whether {@link LogDamage} has recorded this file. */
+    volatile boolean damaged;
 
     @GuardedBy("this")
     private @Nullable DiskFile file;

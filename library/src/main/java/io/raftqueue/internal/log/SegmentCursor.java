@@ -50,12 +50,36 @@ final class SegmentCursor {
         Header h = header();
         byte[] payload = new byte[h.length()];
         read(ByteBuffer.wrap(payload), recordStart + RecordFormat.HEADER_BYTES);
-        if (checksum.of(headerBytes, RecordFormat.CHECKSUM_OFFSET, payload) != h.checksum()) {
+        found = checked(checksum.of(headerBytes, RecordFormat.CHECKSUM_OFFSET, payload));
+        entry = found == ReadResult.RECORD ? h.entry(payload) : null;
+        return found;
+    }
+
+    /** Like {@link #next()}, but does not keep the payload, so it needs no memory for a large one. */
+    ReadResult verifyNext() throws IOException {
+        ReadResult found = nextHeader();
+        if (found != ReadResult.RECORD) {
+            return found;
+        }
+        CRC32C crc = startChecksum();
+        for (long at = recordStart + RecordFormat.HEADER_BYTES; at < position; ) {
+            if (at < bufferStart || at >= bufferStart + buffer.limit()) {
+                fill(at);
+            }
+            int start = (int) (at - bufferStart);
+            int length = (int) Math.min(position - at, buffer.limit() - start);
+            crc.update(buffer.array(), start, length);
+            at += length;
+        }
+        return checked((int) crc.getValue());
+    }
+
+    private ReadResult checked(int actualChecksum) {
+        if (actualChecksum != header().checksum()) {
             failureReason = "the checksum of the record does not match";
             position = recordStart;
             return ReadResult.BROKEN;
         }
-        entry = h.entry(payload);
         return ReadResult.RECORD;
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * through {@code internal.jgroups.raft.ReadOnlyLog}.
  *
  * <p>Any disk error is fatal: {@link #failure()} is set before the exception is thrown, and from then on every mutating
- * call throws. Only a {@link NoSpaceException} leaves the log unchanged.
+ * call throws. Only a {@link NoSpaceException} and a {@link MissingBodiesException} leave the log usable.
  */
 public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Extra space for record headers and the unused end of a segment. */
@@ -51,9 +51,12 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             DiskDirectory disk, NodeIdentity identity, LogOptions options, BodyReader bodies, Executor background) {
         try {
             UUID incarnation = identity.incarnation();
+            var purpose = identity.clusterId() == null || identity.bootstrapPending()
+                    ? LogComponents.Purpose.ALONE
+                    : LogComponents.Purpose.MEMBER;
             return new SegmentedLog(
                     DiskReserve.useAtStart(
-                            disk, () -> new LogComponents(disk, incarnation, options, bodies, background)),
+                            disk, () -> new LogComponents(disk, incarnation, options, bodies, background, purpose)),
                     identity.clusterId());
         } catch (DiskFullException e) {
             throw new NoSpaceException(
@@ -102,6 +105,26 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
 
     @Override
     public List<Entry> entries(long from, long to, int maxBytes) {
+        try {
+            return read(from, to, maxBytes);
+        } catch (MissingBodiesException missing) {
+            throw parts.damage.fail(missing);
+        }
+    }
+
+    @Override
+    public List<Entry> entriesIfIntact(long from, long to, int maxBytes) {
+        try {
+            return read(from, to, maxBytes);
+        } catch (MissingBodiesException missing) {
+            if (!parts.damage.isRepairable()) {
+                throw parts.damage.fail(missing);
+            }
+            return List.of();
+        }
+    }
+
+    private List<Entry> read(long from, long to, int maxBytes) {
         gate.check();
         // Does not compare with the first index: another thread may have increased it since the caller read it, but the
         // entries can still be read.
@@ -135,7 +158,14 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     public List<Entry> internalEntries(long from, long to) {
         List<Entry> found = new ArrayList<>();
         for (long index : parts.internal.within(from, to)) {
-            found.addAll(entries(index, index, 1));
+            try {
+                found.addAll(read(index, index, 1));
+            } catch (MissingBodiesException missing) {
+                if (index >= firstIndex()) {
+                    throw parts.damage.fail(missing);
+                }
+                found.clear(); // the log begins after the damaged segment now
+            }
         }
         return found;
     }
@@ -246,14 +276,36 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
 
     /** Returns the entry, or null if it is not stored. Entries before the first index may still be stored. */
     public @Nullable Entry entry(long index) {
-        return parts.reader.entry(index);
+        try {
+            return parts.reader.entry(index);
+        } catch (MissingBodiesException missing) {
+            throw parts.damage.fail(missing);
+        }
+    }
+
+    public LogDamage damage() {
+        return parts.damage;
+    }
+
+    /**
+     * Makes room for a transferred snapshot: records the bodies of the newest snapshot as missing, and deletes the files before it.
+     * Term, vote and later entries stay. The installation of a snapshot clears the record, as does a repair. It blocks.
+     *
+     * @throws NoSpaceException if the record cannot be written; nothing was deleted then
+     */
+    public void discardBodies() {
+        reclaimer.discardBodies();
     }
 
     public MessageIndex messages() {
         return parts.messages;
     }
 
-    /** Returns the encoded body of a message, or null if it is no longer stored. Thread-safe. */
+    /**
+     * Returns the encoded body of a message, or null if it is no longer stored. Thread-safe.
+     *
+     * @throws MissingBodiesException if it is lost until a repair
+     */
     public byte @Nullable [] body(long queueUid, long id) {
         gate.check();
         byte[] body = parts.bodies.body(queueUid, id);
@@ -575,6 +627,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             // An operator may free space by deleting the reserve or offsets.
             // A lost summary fails only a read that does not find its table in memory.
             parts.disk.checkFilesInUse(name -> !name.equals(DiskReserve.NAME)
+                    && !name.equals(DamageFile.NAME)
                     && !name.endsWith(SegmentSummary.SUFFIX)
                     && !name.endsWith(BodyOffsets.SUFFIX));
         } catch (IOException e) {

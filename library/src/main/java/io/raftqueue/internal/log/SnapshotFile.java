@@ -112,6 +112,14 @@ record SnapshotFile(
         return new SnapshotFile(snapshot, logStart, firstSegment, runsFrom, queues, stored);
     }
 
+    /**
+     * Returns the first entry that a start from this snapshot needs. Its own last entry is among them, because the log may be truncated
+     * right after it, and must have a last entry.
+     */
+    long firstNeededEntry() {
+        return Math.min(snapshot.index(), runsFrom);
+    }
+
     /** Returns the place of the runs of a snapshot that was read or published. */
     RunTable.Region runsInFile() {
         StateInFile stored = (StateInFile) runs;

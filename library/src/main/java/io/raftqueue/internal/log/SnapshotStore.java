@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -134,6 +135,7 @@ final class SnapshotStore {
                         "a snapshot of entry " + index + ", but the log ends with " + parts.writer.written());
             }
             parts.writer.sync();
+            dropUnreadableRuns();
             long runsFrom = summarize(index);
             Segment last = runsFrom > index ? null : Objects.requireNonNull(parts.segments.containing(index));
             SnapshotFile fields = new SnapshotFile(
@@ -154,6 +156,7 @@ final class SnapshotStore {
             }
             onNewestIndexed();
             parts.messages.onSnapshotPublished(draft);
+            parts.damage.refresh();
         } catch (DiskFullException e) {
             throw new NoSpaceException(
                     "not enough disk space for a snapshot in " + parts.disk.path() + " (" + e.getMessage()
@@ -164,6 +167,21 @@ final class SnapshotStore {
                     "publishing the snapshot of entry " + draft.snapshot().index(), e);
         } finally {
             publishing.unlock();
+        }
+    }
+
+    /** If the locations in a damaged snapshot are not in memory, their bodies become missing, so that a new snapshot can be written. */
+    private void dropUnreadableRuns() throws IOException {
+        Segment last = parts.damage.isSnapshotDamaged() ? parts.segments.containing(newest.runsFrom()) : null;
+        if (last == null || !last.hasRuns() || last.isSummarized()) {
+            return;
+        }
+        try {
+            last.runs().forEach((uid, group) -> {});
+        } catch (MissingBodiesException | IOException unreadable) {
+            parts.damage.beforeLosingBodies(0);
+            parts.messages.unassign(Set.of(last));
+            last.replaceRuns(RunTable.empty(parts.records, parts.gate));
         }
     }
 

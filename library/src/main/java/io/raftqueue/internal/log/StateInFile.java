@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
 
 /**
  * The state or the runs inside a {@link SnapshotFile}. Each call opens the file, so it must be the newest snapshot or be
- * {@linkplain SnapshotStore#retain retained}. A read error or damage fails the log.
+ * {@linkplain SnapshotStore#retain retained}. A read error or damage is reported to the gate.
  *
  * @param crc the unsalted CRC-32C of these bytes alone, from which the checksums of files and frames are derived
  */
@@ -93,6 +93,6 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, long posit
     }
 
     private LogException failure(Exception cause) {
-        return gate.fail("reading " + name, cause);
+        return gate.failRead(name, "reading " + name, cause);
     }
 }

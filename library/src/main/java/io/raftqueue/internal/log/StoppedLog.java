@@ -54,7 +54,13 @@ public final class StoppedLog implements AutoCloseable {
                 throw new WrongDirectoryException(disk.path() + " holds no data of a cluster yet");
             }
             LogOptions options = LogOptions.defaults().withTailCacheBytes(0);
-            var parts = new LogComponents(disk, identity.incarnation(), options, bodies, task -> {}, salvage);
+            var parts = new LogComponents(
+                    disk,
+                    identity.incarnation(),
+                    options,
+                    bodies,
+                    task -> {},
+                    salvage ? LogComponents.Purpose.SALVAGE : LogComponents.Purpose.INSPECTION);
             opened = true;
             return new StoppedLog(disk, identity, parts);
         } finally {

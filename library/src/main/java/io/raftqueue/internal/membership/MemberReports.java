@@ -5,6 +5,7 @@ import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.net.PeerMessage.Damaged;
 import io.raftqueue.internal.net.PeerMessage.MemberReport;
 import java.util.List;
 import java.util.UUID;
@@ -39,6 +40,11 @@ final class MemberReports {
         UUID leader = consensus.leader(); // a learner's configuration may not contain the leader yet
         boolean due = !sent || now - sentAt >= INTERVAL_NANOS;
         boolean progressed = consensus.role() == RaftRole.LEARNER && replica.appliedIndex() != indexSentToLeader;
+        if (due && configuration != null && replica.isDamaged()) {
+            configuration.members().stream()
+                    .filter(member -> !member.incarnation().equals(self))
+                    .forEach(member -> peers.send(member.incarnation(), member, new Damaged()));
+        }
         if ((due || progressed) && leader != null && !leader.equals(self)) {
             indexSentToLeader = replica.appliedIndex();
             peers.send(leader, current());

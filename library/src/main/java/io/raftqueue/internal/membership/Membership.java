@@ -79,6 +79,9 @@ public final class Membership {
 
         boolean storesNothing();
 
+        /** Whether this node lacks bodies. */
+        boolean isDamaged();
+
         WorkerActivity workerActivity();
     }
 
@@ -99,6 +102,7 @@ public final class Membership {
     private final MemberLevels levels;
     private final MemberReports reports;
     private final MemberHeaps heaps;
+    private final MemberDamage damage;
     private final Rejections rejections;
     private final Departure departure;
     private final Voters voters;
@@ -156,6 +160,7 @@ public final class Membership {
         this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
         this.heaps = new MemberHeaps(self.name(), replica);
         this.voters = new Voters(self, consensus, log, peers, health, reachability, replica::changedAutomatically);
+        this.damage = new MemberDamage(self.incarnation(), consensus, formats);
         this.changes = new MembershipChanges(
                 self,
                 consensus,
@@ -229,6 +234,10 @@ public final class Membership {
         return voters;
     }
 
+    public MemberDamage damage() {
+        return damage;
+    }
+
     public MemberHeaps heaps() {
         return heaps;
     }
@@ -296,6 +305,10 @@ public final class Membership {
             peers.send(e.senderAddress(), e.sender(), helloResponse(knows(e), hello.probedAddress()));
         } else if (message instanceof MemberReport report) {
             onReport(e, report, now);
+        } else if (message instanceof PeerMessage.Damaged) {
+            if (isFromMember(e)) {
+                damage.onDamaged(e.sender(), now);
+            }
         } else if (message instanceof MemberState state) {
             if (isFromMember(e)) {
                 departure.onState(e.sender(), state);
@@ -338,6 +351,7 @@ public final class Membership {
         heaps.onReport(e.sender(), report.heapBytes());
         if (isFromMember(e)) {
             levels.onStated(e.sender(), report.formatLevel());
+            damage.onReport(e.sender(), now);
             updateFormatLevels(consensus.configuration());
             changes.onReport(e.sender(), report.appliedIndex(), now);
             replica.received(e.sender(), report);

@@ -341,7 +341,7 @@ public sealed interface PeerMessage {
             if (requestId != Untagged.REQUEST_ID || status != Status.TRY_AGAIN) {
                 return response;
             }
-            PeerMessage carried = MemberReport.parse(text);
+            PeerMessage carried = text.equals(Damaged.TEXT) ? new Damaged() : MemberReport.parse(text);
             carried = carried != null ? carried : VoterReport.parse(text);
             carried = carried != null ? carried : LeaderReport.parse(text);
             return carried != null ? carried : Objects.requireNonNullElse(MemberState.parse(text), response);
@@ -479,6 +479,16 @@ public sealed interface PeerMessage {
                             Long.parseLong(fields.group(6)),
                             PeerCodec.onOneLine(fields.group(7)))
                     : null;
+        }
+    }
+
+    /** Precedes each {@link MemberReport} of a member that lacks bodies. */
+    record Damaged() implements Untagged {
+        private static final String TEXT = "damaged";
+
+        @Override
+        public String text() {
+            return TEXT;
         }
     }
 

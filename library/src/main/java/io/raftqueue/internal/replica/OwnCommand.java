@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.backend.OpenCalls;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
@@ -61,6 +62,8 @@ final class OwnCommand {
             try {
                 List<Command> commands = prepare.get();
                 env.raftThread().accept(() -> submitAll(commands, sampledTime.getAsLong()));
+            } catch (MissingBodiesException missing) {
+                prepared.completeExceptionally(missing);
             } catch (RuntimeException | Error e) { // for example, out of memory
                 prepared.completeExceptionally(e);
                 throw e;

@@ -248,6 +248,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         maintenance.tick(now);
         outcomeLimit.tick(now);
         transfers.tick(now);
+        log.damage().setRepairable(membership.damage().mayBeSupplied());
         snapshots.tick(now);
         disk.tick(now);
         capacity.tick(now);
@@ -433,6 +434,11 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     @Override
     public boolean storesNothing() {
         return stateWatcher.table().size() == 0;
+    }
+
+    @Override
+    public boolean isDamaged() {
+        return log.damage().status().exists();
     }
 
     @Override

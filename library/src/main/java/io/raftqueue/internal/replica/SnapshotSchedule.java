@@ -5,6 +5,7 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.SnapshotPoint;
 import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.MessageRange;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.SnapshotDraft;
@@ -155,6 +156,10 @@ final class SnapshotSchedule {
                     LOG.warn("{}: {}", env.self().name(), full.getMessage());
                 }
                 done.completeExceptionally(full);
+            } catch (
+                    MissingBodiesException
+                            missing) { // the previous snapshot is damaged, and the next attempt does without it
+                done.completeExceptionally(missing);
             } catch (RuntimeException | Error e) { // the log has failed, and so has the node; or memory ran out
                 done.completeExceptionally(e);
                 throw e;

@@ -7,6 +7,7 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.IncomingSnapshot;
 import io.raftqueue.internal.log.MessageRange;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.OutgoingSnapshot;
 import io.raftqueue.internal.log.SegmentedLog;
@@ -218,7 +219,13 @@ final class SnapshotTransfers {
         transfer.activeAt = now;
         transfer.reads++;
         env.background().execute(() -> {
-            byte[] chunk = transfer.source.read(offset, bytes);
+            byte[] chunk;
+            try {
+                chunk = transfer.source.read(offset, bytes);
+            } catch (MissingBodiesException missing) {
+                env.raftThread().accept(() -> transfer.reads--);
+                return; // the transfer continues after the repair, or times out
+            }
             env.raftThread().accept(() -> {
                 transfer.reads--;
                 // An empty chunk at the end lets a receiver whose disk was full try again.

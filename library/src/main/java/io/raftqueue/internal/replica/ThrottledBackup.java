@@ -4,6 +4,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.log.BackupOrigin;
 import io.raftqueue.internal.log.LogException;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.OutgoingBackup;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.time.Clock;
@@ -54,6 +55,10 @@ final class ThrottledBackup {
                         + "catch up with the others; retry, or try another node");
             }
             out.flush();
+        } catch (MissingBodiesException missing) {
+            throw new OverloadedException(
+                    "the backup is incomplete: node " + env.self().name() + " is repairing its files ("
+                            + missing.getMessage() + "); retry, or try another node");
         } catch (LogException closed) {
             RaftQueueException failure = closedException.get();
             failure.addSuppressed(closed);

@@ -53,6 +53,7 @@ public class PeerCodecTest {
     private static final Envelope VOTERS = from(new PeerMessage.VoterReport(3, true));
     private static final Envelope LEADER =
             from(new PeerMessage.LeaderReport(7, 12, List.of("b", "c"), true, false, 99, "a was demoted"));
+    private static final Envelope DAMAGED = from(new PeerMessage.Damaged());
 
     static Envelope from(PeerMessage message) {
         return new Envelope(CLUSTER, SENDER, "node01", "app1:3001", TARGET, message);
@@ -154,8 +155,15 @@ public class PeerCodecTest {
     }
 
     @Test
+    void damageIsEncodedLikeAReport() {
+        byte[] bytes = PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "damaged")));
+        assertThat(PeerCodec.encode(DAMAGED)).isEqualTo(bytes);
+        assertThat(PeerCodec.decode(bytes)).isEqualTo(DAMAGED);
+    }
+
+    @Test
     void everyMessageIsPinned() {
-        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE, VOTERS, LEADER))
+        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE, VOTERS, LEADER, DAMAGED))
                         .<Class<?>>map(envelope -> envelope.message().getClass()))
                 .containsAll(Stream.of(PeerMessage.class, PeerMessage.Untagged.class)
                         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))

@@ -1,0 +1,325 @@
+package io.raftqueue.internal.log;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
+import io.raftqueue.internal.log.disk.DiskFullException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Knows which files of the log are damaged, and which bodies are therefore missing. A body is missing if its message waits in the newest
+ * snapshot, and no undamaged file holds it. Only files whose entries are applied count as damaged, so Raft loses nothing that a snapshot
+ * cannot replace; any other damage fails the log.
+ *
+ * <p>A damaged file still serves its intact records. It is deleted like any other file, once {@link BodyRepair} has stored its
+ * messages elsewhere. A file that a start cannot open is set aside, and deleted when nothing is missing. Thread-safe.
+ */
+public final class LogDamage {
+    private static final Logger LOG = LoggerFactory.getLogger(LogDamage.class);
+
+    /**
+     * The damage at one moment.
+     *
+     * @param exists whether the directory has a record of missing bodies
+     * @param files the number of damaged files, without the snapshot
+     * @param bodies the number of missing bodies
+     * @param queues the uids of the queues whose bodies may be unreadable
+     * @param discardedBefore the index of the snapshot whose bodies {@link SegmentedLog#discardBodies} has deleted, or 0
+     */
+    public record Status(boolean exists, int files, long bodies, Set<Long> queues, long discardedBefore) {
+        static final Status INTACT = new Status(false, 0, 0, Set.of(), 0);
+    }
+
+    private final LogComponents parts;
+    private final DamageFile file;
+    private final boolean toleratedAtStart;
+    private volatile boolean repairable;
+    private volatile Status status = Status.INTACT;
+    /** The index of the last snapshot that was found damaged. */
+    private volatile long damagedSnapshot = -1;
+
+    @GuardedBy("this")
+    private final Set<String> names = new TreeSet<>();
+
+    @GuardedBy("this")
+    private final Set<String> setAside = new TreeSet<>();
+
+    @GuardedBy("this")
+    private long discardedBefore;
+
+    @GuardedBy("this")
+    private boolean exists;
+    /** Whether the record on disk is outdated. */
+    @GuardedBy("this")
+    private boolean unsaved;
+
+    /** @param hasPeers whether other members may be able to supply bodies */
+    LogDamage(LogComponents parts, boolean hasPeers) throws IOException {
+        this.parts = parts;
+        this.file = new DamageFile(parts.disk, parts.checksum);
+        DamageFile.Content stored = file.read();
+        if (stored != null) {
+            exists = true;
+            names.addAll(stored.files());
+            discardedBefore = stored.discardedBefore();
+        }
+        this.repairable = hasPeers;
+        this.toleratedAtStart = parts.purpose.runs() && (hasPeers || stored != null);
+    }
+
+    /** Never blocks. */
+    public Status status() {
+        return status;
+    }
+
+    /** Whether the newest snapshot is damaged. Any newer one repairs it. Never blocks. */
+    public boolean isSnapshotDamaged() {
+        return damagedSnapshot == parts.snapshots.newest().snapshot().index();
+    }
+
+    /** Says whether another member may supply bodies. If none can, a call that needs a missing body fails the log. */
+    public void setRepairable(boolean byPeers) {
+        repairable = byPeers;
+    }
+
+    public boolean isRepairable() {
+        return repairable;
+    }
+
+    /** Whether recovery may continue without some bodies. */
+    boolean isToleratedAtStart() {
+        return toleratedAtStart;
+    }
+
+    /** Whether recovery may continue without this file. One that seems to have a newer format must be known to be damaged. */
+    synchronized boolean mayBeSetAside(String name, LogException error) {
+        return toleratedAtStart && (error instanceof CorruptLogException || names.contains(name));
+    }
+
+    /** Called by recovery for a file that it cannot use, and that has no entries after the snapshot. */
+    synchronized void setAside(String name, LogException error) {
+        setAside.add(name);
+        if (names.add(name)) {
+            onFound(error);
+        }
+    }
+
+    /** Called by recovery if messages are in no file. */
+    synchronized void onBodiesLost(CorruptLogException error) {
+        if (!exists) {
+            onFound(error);
+        }
+    }
+
+    /** Marks the recorded files, once recovery has opened them. */
+    synchronized void markRecordedFiles() {
+        for (Segment segment : files().toList()) {
+            segment.damaged = names.contains(segment.name);
+        }
+    }
+
+    /** Called after a failed read. Returns the exception for the reader, or null if the failure is fatal. */
+    @Nullable
+    MissingBodiesException onUnreadable(String name, Throwable failure) {
+        Segment segment = fileOf(name);
+        boolean known = SnapshotFile.isName(name) ? isSnapshotDamaged() : segment != null && segment.damaged;
+        if (!(known || (repairable && report(name, failure)))) {
+            return null;
+        }
+        String reason = failure instanceof CorruptLogException corrupt ? corrupt.reason() : failure.toString();
+        return new MissingBodiesException(parts.disk.path(), name, reason, failure);
+    }
+
+    /** Durably records that a file is damaged. Returns false if the log cannot do without its entries. */
+    synchronized boolean report(String name, Throwable failure) {
+        if (SnapshotFile.isName(name)) {
+            long index = SnapshotFile.indexOf(name);
+            if (index > damagedSnapshot) {
+                damagedSnapshot = index;
+                LOG.warn("{}. The node writes a new snapshot", describe(name, failure));
+            }
+            return true;
+        }
+        Segment segment = fileOf(name);
+        if (segment == null || segment.damaged) { // a deleted file no longer matters
+            return true;
+        }
+        if (!isRepairable(segment)) {
+            return false;
+        }
+        segment.damaged = true;
+        names.add(segment.name);
+        onFound(describe(name, failure));
+        refresh();
+        return true;
+    }
+
+    /** Whether the file is sealed, and a snapshot can be written after its last entry. */
+    boolean isRepairable(Segment segment) {
+        long applied = Math.max(
+                parts.watermark.committed(), parts.snapshots.newest().snapshot().index());
+        return segment.compacted
+                || (segment != parts.segments.active() && !segment.isEmpty() && segment.lastIndex() < applied);
+    }
+
+    @GuardedBy("this")
+    private void onFound(LogException error) {
+        onFound(error instanceof CorruptLogException corrupt ? corrupt.finding() : String.valueOf(error.getMessage()));
+    }
+
+    @GuardedBy("this")
+    private void onFound(String finding) {
+        exists = true;
+        unsaved = true;
+        LOG.warn(
+                "{}. {}",
+                finding,
+                repairable
+                        ? "The node fetches the missing messages from the other members; check its disk"
+                        : "No other member can supply its messages, so the node stops when a call needs a damaged one;"
+                                + " see \"Damaged files\" in server-launcher/docs/disaster-recovery.md");
+    }
+
+    private String describe(String name, Throwable failure) {
+        return failure instanceof CorruptLogException corrupt
+                ? corrupt.finding()
+                : parts.disk.path() + "/" + name + " is damaged: " + failure;
+    }
+
+    /** Returns the exception for a call that needs a missing body. */
+    LogException forCaller(MissingBodiesException missing) {
+        return repairable ? missing : fail(missing);
+    }
+
+    /** Fails the log. */
+    LogException fail(MissingBodiesException missing) {
+        return parts.gate.fail(
+                "reading " + missing.file,
+                missing.getCause() instanceof CorruptLogException corrupt
+                        ? corrupt
+                        : new CorruptLogException(parts.disk.path(), missing.file, -1, missing.reason, missing));
+    }
+
+    /** Throws for a message that has no location, unless it has left its queue. */
+    void checkUnlocated(QueueBodies queue, long id) {
+        if (status.exists() && id >= queue.head()) {
+            throw new MissingBodiesException(
+                    parts.disk.path(),
+                    DamageFile.NAME,
+                    "no file holds message " + id + " of queue " + queue.uid + " until it is repaired",
+                    null);
+        }
+    }
+
+    /** Creates the file of the record, so that it needs no space later. */
+    synchronized void allocateRecord() {
+        try {
+            SegmentPreallocator.requireFreeSpace(parts.disk, 2 * SlotFile.SLOT_BYTES);
+            file.allocate();
+        } catch (DiskFullException full) {
+            // The next pass of the verification tries again, and until then the record may use the reserve.
+        } catch (IOException e) {
+            throw parts.gate.fail("creating " + DamageFile.NAME, e);
+        }
+    }
+
+    /** Durably records that bodies are about to lose their files. */
+    synchronized void beforeLosingBodies(long discardedSnapshot) throws IOException {
+        var content = new DamageFile.Content(Math.max(discardedBefore, discardedSnapshot), List.copyOf(names));
+        parts.reserve.useFor(() -> file.write(content));
+        discardedBefore = content.discardedBefore();
+        exists = true;
+        refresh();
+    }
+
+    /** Updates the record and the status, and lets the log begin after the damaged segments that the snapshot covers. */
+    synchronized void refresh() {
+        if (!exists) {
+            return;
+        }
+        List<Segment> damaged = files().filter(segment -> segment.damaged).toList();
+        long firstNeeded = parts.snapshots.newest().firstNeededEntry();
+        parts.segments.markForDeletion(damaged.stream()
+                .filter(segment -> !segment.compacted && segment.lastIndex() < firstNeeded)
+                .toList());
+        List<MessageRange> missing = missing();
+        Set<Long> queues = new HashSet<>();
+        missing.forEach(range -> queues.add(range.queueUid()));
+        damaged.forEach(segment -> queues.addAll(parts.messages.queuesUnstoredIn(segment)));
+        long bodies = missing.stream().mapToLong(MessageRange::count).sum();
+        status = new Status(true, damaged.size() + setAside.size(), bodies, Set.copyOf(queues), discardedBefore);
+        if (unsaved) {
+            save();
+        }
+    }
+
+    @GuardedBy("this")
+    private void save() {
+        var content = new DamageFile.Content(discardedBefore, List.copyOf(names));
+        try {
+            parts.gate.check();
+            parts.reserve.useFor(() -> file.write(content));
+            unsaved = false;
+        } catch (DiskFullException full) {
+            // A copy-on-write file system needs space even for this. The next refresh tries again.
+        } catch (IOException e) {
+            throw parts.gate.fail("writing " + DamageFile.NAME, e);
+        }
+    }
+
+    /** Returns the missing bodies, ordered by queue and ID. */
+    List<MessageRange> missing() {
+        List<MessageRange> missing = new ArrayList<>();
+        for (LiveQueue queue : parts.snapshots.newest().queues()) {
+            var waiting = new MessageRange(queue.uid(), queue.head(), queue.next() - queue.head());
+            waiting.split(parts.messages.inUndamagedFiles(waiting), new ArrayList<>(), missing);
+        }
+        return missing;
+    }
+
+    /** Clears the record if no body is missing and the damaged files are deleted. */
+    synchronized void clearIfRepaired() throws IOException {
+        refresh();
+        if (!exists || status.bodies() > 0 || status.files() > setAside.size()) {
+            return;
+        }
+        for (String name : setAside) {
+            parts.disk.delete(name);
+        }
+        parts.disk.sync(); // a damaged file must not return without its record, or without its summary
+        for (String name : setAside) {
+            parts.disk.delete(stem(name) + SegmentSummary.SUFFIX);
+            parts.disk.delete(stem(name) + BodyOffsets.SUFFIX);
+        }
+        file.clear();
+        LOG.info("{} holds all its messages again", parts.disk.path());
+        names.clear();
+        setAside.clear();
+        discardedBefore = 0;
+        exists = false;
+        unsaved = false;
+        status = Status.INTACT;
+    }
+
+    /** Returns the open segment or compacted file that has this name, or whose summary has. */
+    private @Nullable Segment fileOf(String name) {
+        String wanted = stem(name) + ".seg";
+        return files().filter(segment -> segment.name.equals(wanted)).findAny().orElse(null);
+    }
+
+    private static String stem(String name) {
+        return name.substring(0, name.lastIndexOf('.'));
+    }
+
+    private Stream<Segment> files() {
+        return Stream.concat(parts.compacted.all().stream().map(each -> each.segment), Stream.of(parts.segments.all()));
+    }
+}
