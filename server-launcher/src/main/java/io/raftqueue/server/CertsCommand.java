@@ -35,7 +35,8 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "ID is the node's -id. HOST is a DNS name or IP address that clients and other nodes connect " + "to.",
-            "Each certificate is also valid for localhost.",
+            "Each certificate is also valid for localhost. For nodes whose names change, the ID * issues any-node.pem,",
+            "which is valid for every id.",
             "",
             "Exit codes: 0 on success; 1 if a file cannot be used; 2 on a usage error."
         })
@@ -132,7 +133,7 @@ final class CertsCommand implements Callable<Integer> {
                 int equals = part.indexOf('=');
                 if (equals >= 0) {
                     String id = part.substring(0, equals);
-                    if (!Settings.isId(id) || id.equalsIgnoreCase("ca")) {
+                    if (!(Settings.isId(id) || id.equals(CertificateDirectory.ANY_NODE)) || id.equalsIgnoreCase("ca")) {
                         throw CommandFailure.usage("'" + id + "' is not a valid node id: write node01=queue1.internal");
                     }
                     hosts = new ArrayList<>();

@@ -41,8 +41,13 @@ final class NextSteps {
      */
     List<String> of(List<String> nodes) {
         var lines = new ArrayList<String>();
-        List<String> added =
-                nodes.stream().filter(node -> !renewed.contains(node)).toList();
+        List<String> added = new ArrayList<>(nodes);
+        added.removeAll(renewed);
+        if (added.remove(CertificateDirectory.ANY_NODE)) {
+            lines.add("");
+            lines.add("Start nodes of any name with -tls=" + directory.file(CertificateDirectory.ANY_NODE)
+                    + ". Whoever has this file can act as any member.");
+        }
         if (!renewed.isEmpty()) {
             lines.add("");
             lines.add(

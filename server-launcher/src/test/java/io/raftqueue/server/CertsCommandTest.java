@@ -77,6 +77,16 @@ class CertsCommandTest {
     }
 
     @Test
+    void theIdStarIssuesOneCertificateForAnyNode() throws Exception {
+        CommandResult result = certs("-cluster=shop", "*=queue.internal");
+
+        assertThat(result.out()).contains("Start nodes of any name with -tls=" + file("any-node.pem"));
+        assertThat(certificate("any-node.pem").getSubjectAlternativeNames())
+                .anyMatch(name -> name.get(1).equals("urn:raftqueue:shop:*"));
+        assertThat(certs("-cluster=shop", "*=queue.internal").out()).contains("any-node.pem  renewed");
+    }
+
+    @Test
     void pemBlocksThatTheCommandDoesNotNeedAreIgnored() throws IOException {
         assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
         String encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";

@@ -11,8 +11,8 @@ import java.util.Locale;
 
 /**
  * A member's identity in a certificate: the URI {@code urn:raftqueue:CLUSTER:ID} or, if the certificate has no such
- * URI, a DNS name. In {@code node01.shop.internal}, the first label is the id and the rest identifies the cluster; the
- * label {@code *} matches any id.
+ * URI, a DNS name. In {@code node01.shop.internal}, the first label is the id and the rest identifies the cluster. In
+ * both forms, the id {@code *} matches any id.
  */
 record MemberName(String cluster, String id) {
     private static final String URN = "urn:raftqueue:";
@@ -59,9 +59,7 @@ record MemberName(String cluster, String id) {
     }
 
     boolean matches(String member) {
-        return cluster.startsWith(DOMAIN)
-                ? id.equals("*") || id.equals(member.toLowerCase(Locale.ROOT))
-                : id.equals(member);
+        return id.equals("*") || id.equals(cluster.startsWith(DOMAIN) ? member.toLowerCase(Locale.ROOT) : member);
     }
 
     @Override

@@ -20,6 +20,9 @@ import java.util.stream.Stream;
  * certificate and the CA certificate.
  */
 public final class CertificateDirectory {
+    /** The id of a certificate that every node may use. */
+    public static final String ANY_NODE = "*";
+
     private static final String CA = "ca.pem";
     private static final String CA_KEY = "ca.key";
     private static final int URI_NAME = 6;
@@ -100,7 +103,7 @@ public final class CertificateDirectory {
     }
 
     public Path file(String id) {
-        return directory.resolve(id + ".pem");
+        return directory.resolve((id.equals(ANY_NODE) ? "any-node" : id) + ".pem");
     }
 
     /** Returns the node's current certificate, if any. */
