@@ -7,8 +7,9 @@ groups:
         for: 10s
         annotations: { summary: "No leader: sends and receives block or fail with 503. Restart the members that are down." }
 
+      # "and up" leaves out an instance that service discovery has dropped, as after a scale-down.
       - alert: QueueNodeNotReady
-        expr: (raftqueue_ready == 0 and raftqueue_removed == 0) or (up == 0 and on (job) last_over_time(raftqueue_build_info[7d])) or (avg_over_time(up[2m]) < 0.5 and on (job) last_over_time(raftqueue_build_info[7d]))
+        expr: (raftqueue_ready == 0 and raftqueue_removed == 0) or (up == 0 and on (job) last_over_time(raftqueue_build_info[7d])) or (avg_over_time(up[2m]) < 0.5 and up and on (job) last_over_time(raftqueue_build_info[7d]))
         for: 1m
         annotations: { summary: "{{ $labels.instance }} is not ready. Check its /readyz for the reason." }
 

@@ -4,6 +4,9 @@ package io.raftqueue;
 public enum JoinOutcome {
     /** The node is a voter, or already was one. */
     VOTER,
-    /** The node was still catching up at the deadline. It will be promoted to voter automatically. */
+    /**
+     * The node was still catching up at the deadline, and will be promoted to voter automatically. With
+     * {@link RaftNodeBuilder#voters}, it may instead be a standby, which is promoted only when it is needed.
+     */
     CATCHING_UP
 }

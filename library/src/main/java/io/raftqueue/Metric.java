@@ -4,6 +4,7 @@ import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,11 @@ public final class Metric {
                     "1 if this node can reach the member: at 0, start the member or check the network "
                             + "between them",
                     member -> member.reachable() || member.self() ? 1 : 0),
+            new Kind<>(
+                    "raftqueue_member_voter",
+                    false,
+                    "1 if the member votes: at 0, it stands by or is catching up, and does not count toward the majority",
+                    member -> member.voter() ? 1 : 0),
             new Kind<>(
                     "raftqueue_member_lag",
                     false,
@@ -113,8 +119,12 @@ public final class Metric {
                         NodeStatus::lastLogIndex),
                 node(
                         "members",
-                        "Nodes in the cluster: includes learners, which are catching up and have no vote",
+                        "Nodes in the cluster: includes standbys and those that are catching up, which have no vote",
                         status -> status.members().size()),
+                node(
+                        VoterFigures.STANDBYS,
+                        "Reachable standbys, known with the voters option: at 0, no member can replace a voter that fails",
+                        status -> status.figures().getOrDefault(VoterFigures.STANDBYS, Double.NaN)),
                 node(
                         "clock_seconds",
                         "This machine's clock, in seconds since 1970: correct it if it differs from the "
@@ -155,6 +165,11 @@ public final class Metric {
 
     static Stream<Metric> ofMember(InternalNode node, String id) {
         return MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, id), List.of("member", id)));
+    }
+
+    static Metric ofChange(InternalNode node, String change) {
+        return new Kind<Double>(VoterFigures.CHANGE_METRIC, false, VoterFigures.CHANGE_HELP, Double::doubleValue)
+                .of(() -> VoterFigures.changeTimes(node.voterStatus()).get(change), List.of("change", change));
     }
 
     /** @param baselines what the counters count from */

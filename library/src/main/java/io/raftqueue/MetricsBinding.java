@@ -4,7 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.spi.VoterFigures;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -44,6 +46,10 @@ final class MetricsBinding<M> implements NodeListener {
 
     @GuardedBy("this")
     private final Map<String, List<Registered<M>>> ofMembers = new HashMap<>();
+
+    /** By the description of a membership change. */
+    @GuardedBy("this")
+    private final Map<String, List<Registered<M>>> ofChanges = new HashMap<>();
 
     @GuardedBy("this")
     private final Map<String, List<Registered<M>>> ofQueues = new HashMap<>();
@@ -109,16 +115,29 @@ final class MetricsBinding<M> implements NodeListener {
 
     @GuardedBy("this")
     private void syncMembers() {
-        List<String> members =
-                node.status().members().stream().map(MemberStatus::id).toList();
-        for (String id : List.copyOf(ofMembers.keySet())) {
-            if (!members.contains(id)) {
-                removeAll(ofMembers.remove(id));
+        syncKeys(
+                ofMembers,
+                node.status().members().stream().map(MemberStatus::id).toList(),
+                id -> Metric.ofMember(node, id));
+        syncKeys(
+                ofChanges,
+                VoterFigures.changeTimes(node.voterStatus()).keySet(),
+                change -> Stream.of(Metric.ofChange(node, change)));
+    }
+
+    @GuardedBy("this")
+    private void syncKeys(
+            Map<String, List<Registered<M>>> registered,
+            Collection<String> keys,
+            Function<String, Stream<Metric>> metrics) {
+        for (String key : List.copyOf(registered.keySet())) {
+            if (!keys.contains(key)) {
+                removeAll(registered.remove(key));
             }
         }
-        for (String id : members) {
-            if (!ofMembers.containsKey(id)) {
-                add(ofMembers.computeIfAbsent(id, unused -> new ArrayList<>()), Metric.ofMember(node, id));
+        for (String key : keys) {
+            if (!registered.containsKey(key)) {
+                add(registered.computeIfAbsent(key, unused -> new ArrayList<>()), metrics.apply(key));
             }
         }
     }
@@ -239,6 +258,7 @@ final class MetricsBinding<M> implements NodeListener {
         node.removeListener(this);
         removeAll(ofNode);
         ofMembers.values().forEach(this::removeAll);
+        ofChanges.values().forEach(this::removeAll);
         ofQueues.values().forEach(this::removeAll);
         for (String queue : List.copyOf(ofOptional.keySet())) {
             syncOptional(queue, List.of());

@@ -117,6 +117,7 @@ public record NodeStatus(
      * s}.
      */
     public String summary() {
+        List<String> standbys = List.of(stats.getOrDefault("standbys", "").split(",", -1));
         var line = new StringBuilder();
         for (MemberStatus m : members) {
             if (line.length() > 0) {
@@ -129,7 +130,7 @@ public record NodeStatus(
                     line.append(' ').append(m.lastContact().toSeconds()).append(" s");
                 }
             } else {
-                line.append(m.role().title());
+                line.append(standbys.contains(m.id()) ? "Standby" : m.role().title());
                 if (m.role() == Role.LEADER) {
                     line.append('*');
                 } else if (m.lag() >= 0) {

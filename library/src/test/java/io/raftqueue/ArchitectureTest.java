@@ -423,6 +423,7 @@ class ArchitectureTest {
                 rule(HTTP, API, INTERNAL + "access..", INTERNAL + "spi..", INTERNAL + "text.."),
                 rule(
                         HTTP + ".json..",
+                        INTERNAL + "spi..",
                         API,
                         HTTP,
                         "io.raftqueue.codec..",

@@ -5,7 +5,7 @@ import io.raftqueue.MemberStatus;
 /**
  * A row of {@link NodeMXBean#getMembers}.
  *
- * @param role the display name of the role; Unreachable if this node has lost contact with the member
+ * @param role the display name of the role, or Standby; Unreachable if this node has lost contact with the member
  * @param lag the number of log entries that the member is behind; -1 if unknown
  * @param lastContactMillis the time since this node last received a message from the member; -1 if unknown
  */
@@ -19,12 +19,12 @@ public record MemberRow(
         long lag,
         long lastContactMillis) {
 
-    static MemberRow of(MemberStatus member) {
+    static MemberRow of(MemberStatus member, boolean standby) {
         return new MemberRow(
                 member.id(),
                 member.raftAddress(),
                 member.httpAddress(),
-                member.title(),
+                standby && (member.reachable() || member.self()) ? "Standby" : member.title(),
                 member.voter(),
                 member.reachable() || member.self(),
                 member.lag(),

@@ -6,9 +6,12 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.NodeLoad;
+import io.raftqueue.internal.spi.VoterFigures;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.Shortage;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -95,7 +98,10 @@ record NodeBean(InternalNode node) implements NodeMXBean {
 
     @Override
     public List<MemberRow> getMembers() {
-        return status().members().stream().map(MemberRow::of).toList();
+        NodeStatus status = status();
+        return status.members().stream()
+                .map(member -> MemberRow.of(member, VoterFigures.isStandby(status, member.id())))
+                .toList();
     }
 
     @Override
@@ -261,6 +267,38 @@ record NodeBean(InternalNode node) implements NodeMXBean {
     }
 
     @Override
+    public String getVoterIds() {
+        return idsOf(VoterStatus.Duty.VOTER);
+    }
+
+    @Override
+    public String getStandbyIds() {
+        return idsOf(VoterStatus.Duty.STANDBY);
+    }
+
+    private String idsOf(VoterStatus.Duty duty) {
+        return node.voterStatus().members().stream()
+                .filter(member -> member.duty() == duty)
+                .map(VoterStatus.Member::id)
+                .sorted()
+                .collect(Collectors.joining(", "));
+    }
+
+    @Override
+    public int getToleratedFailures() {
+        return node.voterStatus().toleratedFailures();
+    }
+
+    @Override
+    public List<String> getMembershipChanges() {
+        List<String> lines = new ArrayList<>();
+        for (VoterStatus.Change change : node.voterStatus().changes()) {
+            lines.add(0, change.time().truncatedTo(ChronoUnit.SECONDS) + " " + change.description());
+        }
+        return lines;
+    }
+
+    @Override
     public long getTransfers() {
         return longStat(NodeFigure.TRANSFERS);
     }
@@ -320,7 +358,9 @@ record NodeBean(InternalNode node) implements NodeMXBean {
         JoinOutcome outcome = PlainErrors.join(() -> node.join(id, address, TIMEOUT));
         return outcome == JoinOutcome.VOTER
                 ? id + " is a voter"
-                : id + " is still catching up; it becomes a voter by itself";
+                : node.voterStatus().target() > 0
+                        ? id + " is a member, and stands by until the cluster needs its vote"
+                        : id + " is still catching up; it becomes a voter by itself";
     }
 
     @Override

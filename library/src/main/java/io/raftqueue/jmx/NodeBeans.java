@@ -67,7 +67,7 @@ public final class NodeBeans implements AutoCloseable {
 
     private NodeBeans(InternalNode node) {
         this.node = node;
-        this.events = new NodeNotifications(node.id(), this::queuesChanged, this::queueFull);
+        this.events = new NodeNotifications(node.id(), node::voterStatus, this::queuesChanged, this::queueFull);
         this.scheduler = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-jmx-" + node.id()));
     }
 

@@ -163,6 +163,46 @@ public interface NodeMXBean {
     @Description("The number of reachable voters, including this node")
     long getVotersReachable();
 
+    /**
+     * Returns the ids of the voters, separated by commas.
+     *
+     * @since 0.7.0
+     */
+    @Description("The members that vote, whether they are reachable or not")
+    default String getVoterIds() {
+        return "";
+    }
+
+    /**
+     * Returns the ids of the standbys, separated by commas; see {@link io.raftqueue.RaftNodeBuilder#voters}.
+     *
+     * @since 0.7.0
+     */
+    @Description("The members that have caught up, but are not needed as voters")
+    default String getStandbyIds() {
+        return "";
+    }
+
+    /**
+     * Returns how many of the reachable voters may fail; negative if they are no majority.
+     *
+     * @since 0.7.0
+     */
+    @Description("How many of the reachable voters may fail before the cluster stops; negative without a majority")
+    default int getToleratedFailures() {
+        return -1;
+    }
+
+    /**
+     * Returns a line for each recent change, newest first. The wording may change.
+     *
+     * @since 0.7.0
+     */
+    @Description("When and why the leader recently promoted, demoted or removed members by itself, newest first")
+    default List<String> getMembershipChanges() {
+        return List.of();
+    }
+
     @Description("Members to which this node is sending a snapshot, because they are behind the start of the log")
     long getTransfers();
 

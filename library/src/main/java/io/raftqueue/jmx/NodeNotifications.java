@@ -3,14 +3,17 @@ package io.raftqueue.jmx;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.Role;
+import io.raftqueue.internal.spi.VoterStatus;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes a node's events as JMX notifications. Each message is self-contained, so any console can display it. */
 final class NodeNotifications implements NodeListener {
     private final String node;
+    private final Supplier<VoterStatus> voters;
     private final Runnable queuesChangedAction;
     private final Consumer<String> queueFullAction;
     final NotificationSender sender;
@@ -18,8 +21,13 @@ final class NodeNotifications implements NodeListener {
     /** Confined to the event thread. */
     private String lastMembers = "";
 
-    NodeNotifications(String node, Runnable queuesChangedAction, Consumer<String> queueFullAction) {
+    /** The log index of the last automatic change that was emitted. Confined to the event thread. */
+    private long lastChange;
+
+    NodeNotifications(
+            String node, Supplier<VoterStatus> voters, Runnable queuesChangedAction, Consumer<String> queueFullAction) {
         this.node = node;
+        this.voters = voters;
         this.queuesChangedAction = queuesChangedAction;
         this.queueFullAction = queueFullAction;
         this.sender = new NotificationSender(
@@ -55,6 +63,12 @@ final class NodeNotifications implements NodeListener {
                 lastMembers)) { // a change raises one event when it is appended and another when it is committed
             lastMembers = now;
             sender.emit("members", now);
+        }
+        for (VoterStatus.Change change : voters.get().changes()) {
+            if (change.index() > lastChange) {
+                lastChange = change.index();
+                sender.emit("members", change.description());
+            }
         }
     }
 

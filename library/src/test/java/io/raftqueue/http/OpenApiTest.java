@@ -144,7 +144,10 @@ class OpenApiTest {
                         .readTree(request("POST /queues/orders/lease").body())
                         .path("messages")
                         .path(0)));
-        assertThat(names(schemas.path("Member").path("properties"))).isEqualTo(names(json("/members/node01")));
+        // Only a node with the voters option adds a field, which old generated clients would reject.
+        assertThat(names(schemas.path("Member").path("properties")))
+                .filteredOn(name -> !name.equals("standby"))
+                .containsExactlyElementsOf(names(json("/members/node01")));
     }
 
     /** Clients generated before {@link #responsesAllowAdditionalProperties} reject a response with any other field. */

@@ -6,6 +6,9 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
+import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.VoterFigures;
+import io.raftqueue.internal.spi.VoterStatus;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -53,6 +56,10 @@ final class RoleLogger implements NodeListener {
     @GuardedBy("this")
     private @Nullable String lastLeader;
 
+    /** The log index of the last automatic change of the members that was logged. */
+    @GuardedBy("this")
+    private long lastChange;
+
     /**
      * @param joining whether this node is currently joining, in which case an old removal is no reason to stop it
      */
@@ -79,7 +86,18 @@ final class RoleLogger implements NodeListener {
 
     @Override
     public void membersChanged(List<MemberStatus> members) {
+        logAutomaticChanges();
         onChange();
+    }
+
+    /** Logs at once, because a node that hands over its vote is about to exit. */
+    private synchronized void logAutomaticChanges() {
+        for (VoterStatus.Change change : InternalNode.of(node).voterStatus().changes()) {
+            if (change.index() > lastChange) {
+                lastChange = change.index();
+                LOG.info("{} {}", TIMESTAMP.format(change.time().atZone(ZoneId.systemDefault())), change.description());
+            }
+        }
     }
 
     @Override
@@ -173,14 +191,15 @@ final class RoleLogger implements NodeListener {
             return null;
         }
         long voters = status.members().stream().filter(MemberStatus::voter).count();
-        String members = voters + (voters == 1 ? " member" : " members");
+        boolean hasStandbys = VoterFigures.hasOption(status);
+        String members = voters + (hasStandbys ? " voter" : " member") + (voters == 1 ? "" : "s");
         return switch (status.role()) {
             case LEADER -> "%s is leader of cluster %s (%s)".formatted(status.id(), status.clusterId(), members);
             case FOLLOWER, LEARNER ->
                 "%s is %s in cluster %s (leader %s, %s)"
                         .formatted(
                                 status.id(),
-                                status.role() == Role.LEARNER ? "learner" : "follower",
+                                status.role() == Role.FOLLOWER ? "follower" : hasStandbys ? "standby" : "learner",
                                 status.clusterId(),
                                 status.leaderId(),
                                 members);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.MemberTexts;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -73,7 +74,8 @@ final class StatusCommand implements Callable<Integer> {
         NodeClient client = cluster.node().withTimeout(TIMEOUT);
         ServerAddress node = cluster.skipUnresponsive().server();
         JsonNode stats = json(client, node, "/stats");
-        JsonNode members = json(client, node, "/members").path("members");
+        JsonNode membership = json(client, node, "/members");
+        JsonNode members = membership.path("members");
         // Knowing a leader does not imply readiness: its disk may hang, or this node may have left the cluster.
         String notReady = notReady(get(client, node, "/readyz"));
         var rows = new ArrayList<List<String>>();
@@ -90,6 +92,7 @@ final class StatusCommand implements Callable<Integer> {
                 + orDash(stats.path("leader").asText("")) + ", term "
                 + stats.path("term").asText("0") + ", seen by " + id);
         Output.table(rows).forEach(out::println);
+        MemberTexts.voterLines(membership).forEach(out::println);
         if (notReady != null) {
             out.println(notServing(id, notReady));
         }
@@ -169,7 +172,7 @@ final class StatusCommand implements Callable<Integer> {
         long lag = member.path("lag").asLong(-1);
         return List.of(
                 member.path("id").asText(),
-                member.path("role").asText(),
+                MemberTexts.role(member),
                 orDash(member.path("raftAddress").asText("")),
                 orDash(member.path("httpAddress").asText("")),
                 lag < 0 ? "-" : Long.toString(lag),

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.MemberTexts;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.time.Duration;
@@ -151,7 +152,7 @@ final class StatusWatch {
         ObjectNode row = JsonNodeFactory.instance
                 .objectNode()
                 .put("id", member.path("id").asText())
-                .put("role", member.path("role").asText())
+                .put("role", MemberTexts.role(member))
                 .put("lag", member.path("lag").isNumber() ? member.path("lag").asLong() : null);
         if (node != null) {
             row.put("ready", node.notReady() == null)

@@ -239,7 +239,9 @@ final class Discovery {
     private void joinExistingCluster(HelloResponse response, long now) {
         joining = true;
         requestJoin(response.raftAddress());
-        if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS) {
+        // A standby has its data, and its readiness names the voters that it waits for.
+        boolean standsBy = self.voters() > 0 && consensus.member(self.incarnation()) != null;
+        if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS && !standsBy) {
             cluster.setJoinProblem(
                     new JoinProblem(
                             ErrorCode.NO_LEADER,

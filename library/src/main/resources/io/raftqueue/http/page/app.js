@@ -83,10 +83,14 @@ function linkQueueNames(issue) {
 }
 
 function healthySummary(members) {
-  const voters = members.filter(member => member.voter).length;
-  const tolerated = Math.floor((voters - 1) / 2);
-  return `Healthy. ${pluralize(voters, 'node')} ${voters === 1 ? 'is' : 'are'} up: `
-    + (tolerated === 0 ? `if ${voters === 1 ? 'it' : 'one'} fails, the cluster is unavailable until it is back.` : `the cluster tolerates ${pluralize(tolerated, 'node failure')}.`);
+  const live = members.filter(member => member.reachable || member.self);
+  const voters = live.filter(member => member.voter).length;
+  const standbys = live.filter(member => member.standby).length;
+  const tolerated = voters - Math.floor(members.filter(member => member.voter).length / 2) - 1;
+  const up = standbys ? `${pluralize(voters, 'voter')} and ${pluralize(standbys, 'standby')} are`
+    : `${pluralize(voters, 'node')} ${voters === 1 ? 'is' : 'are'}`;
+  return `Healthy. ${up} up: `
+    + (tolerated === 0 ? `if ${standbys ? 'a voter' : voters === 1 ? 'it' : 'one'} fails, the cluster is unavailable until it is back.` : `the cluster tolerates ${pluralize(tolerated, 'node failure')}.`);
 }
 
 function connectionIssue() {

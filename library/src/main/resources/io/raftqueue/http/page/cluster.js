@@ -1,9 +1,11 @@
 import {h, reconcile, setAttr, setText} from './dom.js';
 import {chart} from './chart.js';
 import {dialog, openSendDialog, toast} from './dialogs.js';
-import {bytes, count, duration, millis, parseMillis, pluralize, rate} from './format.js';
+import {bytes, count, duration, formatTime, millis, parseMillis, pluralize, rate} from './format.js';
 import {queueTable} from './queues.js';
 import {login, queuePath, request} from './server.js';
+
+const MAX_CHANGES = 5;
 
 /** Returns the URL of another node's web UI, or null if its HTTP address is unknown. */
 export function webUiUrl(member) {
@@ -29,12 +31,14 @@ export function clusterView(options, poller) {
   ];
   const members = h('tbody', {});
   const usage = h('span', {class: 'muted wide'});
+  const changes = h('ul', {class: 'changes muted', 'aria-label': 'Latest changes of the members', hidden: true});
   const nodes = h('section', {'aria-labelledby': 'nodes'},
     h('div', {class: 'heading'}, h('h2', {id: 'nodes'}, 'Nodes'), h('span', {class: 'gap'}), usage),
     h('table', {class: 'members'},
       h('thead', {}, h('tr', {}, ['Node', 'Role', 'Lag', 'Last contact', 'Disk', 'Raft address', ''].map((label, i) =>
         h('th', {scope: 'col', class: ['', '', 'number', 'number', 'wide', 'wide', 'wide'][i]}, label || h('span', {class: 'visually-hidden'}, 'Actions'))))),
-      members));
+      members),
+    changes);
   const queues = queueTable(options);
   const send = h('button', {type: 'button', onclick: () => openSendDialog(null, () => poller.pollNow())}, 'Send a message');
   const create = h('button', {type: 'button', onclick: () => newQueue(poller)}, 'New queue');
@@ -65,6 +69,9 @@ export function clusterView(options, poller) {
       const admin = overview.may.includes('admin');
       reconcile(members, overview.members ?? [], member => member.id, member => memberRow(member, poller),
         (row, member) => updateMember(row, member, overview, admin));
+      const latest = (overview.voters?.changes ?? []).slice(-MAX_CHANGES).map(describeChange);
+      changes.hidden = latest.length === 0;
+      reconcile(changes, latest, text => text, text => h('li', {}, text), () => {});
       create.hidden = !admin;
       send.hidden = !overview.may.includes('send');
       empty.hidden = overview.queues.length > 0;
@@ -86,12 +93,16 @@ function describeUsage({node, figures}) {
     + ` · ${pluralize(figures.http_connections ?? 0, 'connection')} · ${pluralize(figures.http_waits ?? 0, 'long poll')}`;
 }
 
+function describeChange({at, description}) {
+  return `${new Date(at).toLocaleDateString()} ${formatTime(at)}: ${description}.`;
+}
+
 function memberRow(member, poller) {
   const page = member.self ? null : webUiUrl(member);
   return h('tr', {},
     h('th', {scope: 'row'}, h('div', {}, page ? h('a', {href: page}, member.id) : member.id,
       member.self && h('span', {class: 'tag wide'}, 'this node'))),
-    h('td', {}, h('span', {class: 'role'})),
+    h('td', {}, h('span', {class: 'role'}), ' ', h('span', {class: 'tag vote'})),
     h('td', {class: 'number'}), h('td', {class: 'number'}), h('td', {class: 'wide'}),
     h('td', {class: 'wide muted'}, member.raftAddress),
     h('td', {class: 'wide end'}, !member.self
@@ -100,7 +111,8 @@ function memberRow(member, poller) {
 
 function updateMember(row, member, overview, admin) {
   const role = row.querySelector('.role');
-  setText(role, member.role);
+  setText(role, member.standby && member.role === 'Learner' ? 'Standby' : member.role);
+  setText(row.querySelector('.vote'), overview.voters && member.voter ? 'votes' : '');
   setAttr(role, 'class', `role ${member.role.toLowerCase()}`);
   const [, , lag, contact, disk, , actions] = row.cells;
   // A follower knows its own lag, but only the leader knows that of the others.
@@ -127,7 +139,8 @@ function remove(member, poller) {
   const others = poller.overview.members.filter(other => other.voter && other.id !== member.id).length;
   dialog({
     title: `Remove ${member.id} from the cluster?`,
-    content: [h('p', {}, `It stops replicating and no longer counts toward the majority: ${Math.floor(others / 2) + 1} of the other `
+    content: [h('p', {}, poller.overview.voters && member.reachable ? 'Stop it first: this cluster does not remove a member that is running.'
+      : `It stops replicating and no longer counts toward the majority: ${Math.floor(others / 2) + 1} of the other `
       + `${others} nodes must then be up. Its process keeps running until you stop it.`)],
     action: `Remove ${member.id}`,
     danger: true,

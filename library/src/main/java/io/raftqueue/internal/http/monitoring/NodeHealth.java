@@ -4,9 +4,11 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Describes the health issues of a cluster's nodes, as seen by one of them. */
@@ -57,10 +59,8 @@ final class NodeHealth {
     private void checkMembers() {
         List<MemberStatus> voters =
                 status.members().stream().filter(MemberStatus::voter).toList();
-        String unreachable = status.members().stream()
-                .filter(member -> !member.reachable() && !member.self())
-                .map(MemberStatus::id)
-                .collect(Collectors.joining(", "));
+        boolean managed = VoterFigures.hasOption(status);
+        String unreachable = unreachable(member -> member.voter() || !managed);
         long up = voters.stream()
                 .filter(member -> member.reachable() || member.self())
                 .count();
@@ -74,6 +74,8 @@ final class NodeHealth {
                 .filter(withoutData::contains)
                 .sorted()
                 .toList();
+        // A standby starts no election, and so remembers a leader that has lost its majority.
+        boolean leaderless = status.leaderId() == null || (managed && up < majority && !status.ready());
         if (status.leaderId() == null && voters.isEmpty()) {
             addNoCluster();
         } else if (status.leaderId() == null && voters.size() - emptied.size() < majority) {
@@ -84,7 +86,7 @@ final class NodeHealth {
                             + " data: the cluster cannot elect a leader, and sends and receives are blocked",
                     "If the old directories still exist, restart the nodes with them. Otherwise "
                             + recovery("a surviving directory, such as that of " + status.id()));
-        } else if (status.leaderId() == null) {
+        } else if (leaderless) {
             add(
                     "no-leader",
                     true,
@@ -92,7 +94,8 @@ final class NodeHealth {
                             + (unreachable.isEmpty() ? "" : ", and " + unreachableText),
                     up < majority
                             ? "Start " + (several ? "them" : "it") + " again: " + majority + " of the " + voters.size()
-                                    + " nodes must be up, each with its own data directory. If a majority of the "
+                                    + (managed ? " voters" : " nodes")
+                                    + " must be up, each with its own data directory. If a majority of the "
                                     + "directories is lost, " + recovery("a surviving one")
                             : "An election takes about a second. If this persists, check the network "
                                     + "between the nodes, and their disks.");
@@ -103,15 +106,28 @@ final class NodeHealth {
                     status.id() + " is not ready: " + String.join("; ", status.notReady()),
                     "Use another node in the meantime.");
         }
-        if (status.leaderId() != null && !unreachable.isEmpty()) {
+        if (!leaderless && !unreachable.isEmpty()) {
             add(
                     "member-away",
                     up <= majority,
                     unreachableText + ": "
                             + (up <= majority ? "one more failure stops the queue" : "a majority is still up"),
-                    "Start " + (several ? "them" : "it")
-                            + " again with the same command line, or check the network. Remove a node that "
-                            + "will not come back.");
+                    "Start " + (several ? "them" : "it") + " again with the same command line, or check the network. "
+                            + (!managed
+                                    ? "Remove a node that will not come back."
+                                    : status.figures().getOrDefault(VoterFigures.STANDBYS, 0.0) > 0
+                                            ? "A standby replaces a voter that is silent for a minute."
+                                            : "No standby can take over: start another instance."));
+        }
+        String withoutVote = unreachable(member -> managed && !member.voter());
+        if (!leaderless && !withoutVote.isEmpty()) {
+            add(
+                    "standby-away",
+                    false,
+                    withoutVote
+                            + (withoutVote.contains(",") ? " are unreachable, but have" : " is unreachable, but has")
+                            + " no vote",
+                    "An unlisted instance is removed after a minute. Start a listed one again.");
         }
         for (MemberStatus member : status.members()) {
             if (member.reachable() && member.lag() > MAX_LAG_ENTRIES) {
@@ -122,6 +138,13 @@ final class NodeHealth {
                         "It catches up automatically. If the lag grows, its disk or network is too slow.");
             }
         }
+    }
+
+    private String unreachable(Predicate<MemberStatus> selected) {
+        return status.members().stream()
+                .filter(member -> !member.reachable() && !member.self() && selected.test(member))
+                .map(MemberStatus::id)
+                .collect(Collectors.joining(", "));
     }
 
     /** A node with an empty directory knows no members. It may be new, or may have lost its disk. */

@@ -116,11 +116,11 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         return holder != null && principal.may(ClientRole.BROWSE, holder);
     }
 
-    private static void writeNodes(JsonGenerator json, NodeStatus status) throws IOException {
+    private void writeNodes(JsonGenerator json, NodeStatus status) throws IOException {
         json.writeStringField("release", Overview.class.getPackage().getImplementationVersion());
         json.writeStringField("cluster", status.clusterId());
         json.writeStringField("leader", status.leaderId());
-        JsonText.writeObjects(json, "members", status.members(), MemberJson::write);
+        MemberJson.writeAll(json, status, node.voterStatus());
         String full = status.stats().getOrDefault("disks_nearly_full", "");
         JsonText.writeStrings(
                 json,

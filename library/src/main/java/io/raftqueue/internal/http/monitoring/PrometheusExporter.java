@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.VoterFigures;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -174,6 +175,9 @@ public final class PrometheusExporter {
                 line(last + (label.length == 0 ? "" : labelled(label[0], label[1])), number(value));
             }
         }
+        header(VoterFigures.CHANGE_METRIC, "gauge", VoterFigures.CHANGE_HELP);
+        VoterFigures.changeTimes(node.voterStatus())
+                .forEach((change, time) -> line(VoterFigures.CHANGE_METRIC + labelled("change", change), number(time)));
     }
 
     private void responseCounts() {

@@ -52,16 +52,17 @@ record AdminRoutes(InternalNode node, InFlightRequests inFlight, AccessControl a
             json.writeStringField("cluster", status.clusterId());
             json.writeStringField("leader", status.leaderId());
             json.writeNumberField("term", status.term());
-            JsonText.writeObjects(json, "members", status.members(), MemberJson::write);
+            MemberJson.writeAll(json, status, node.voterStatus());
         });
         return completed(Response.json(200, body).with("Cache-Control", "no-store"));
     }
 
     private CompletableFuture<Response> member(Call call) {
         String id = call.uri().path().get(1);
-        for (MemberStatus member : node.status().members()) {
+        NodeStatus status = node.status();
+        for (MemberStatus member : status.members()) {
             if (member.id().equals(id)) {
-                String body = JsonText.object(json -> MemberJson.write(json, member));
+                String body = JsonText.object(json -> MemberJson.write(json, status, member));
                 return completed(Response.json(200, body).with("Cache-Control", "no-store"));
             }
         }

@@ -13,6 +13,8 @@ import io.raftqueue.internal.membership.JoinProblem;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.replica.status.StateHashes.StateHash;
 import io.raftqueue.internal.replica.status.StatusSource.Storage;
+import io.raftqueue.internal.spi.VoterFigures;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.tls.NodeTls;
 import java.util.List;
@@ -79,6 +81,14 @@ final class NodeMetrics {
         if (problem != null && !problem.membersWithoutData().isEmpty()) {
             stats.put("members_without_data", String.join(",", problem.membersWithoutData()));
         }
+        VoterStatus voters = f.cluster().voters();
+        if (voters.target() > 0) {
+            stats.put(
+                    VoterFigures.STANDBYS,
+                    VoterFigures.standbys(voters).stream()
+                            .map(VoterStatus.Member::id)
+                            .collect(Collectors.joining(",")));
+        }
         stats.put("sends_refused", f.disks().sendRejectionReason(source.self().name()));
         stats.put("disks_nearly_full", String.join(", ", f.disks().nearlyFull()));
         return stats;
@@ -122,6 +132,12 @@ final class NodeMetrics {
                 values,
                 NodeFigure.VOTERS_REACHABLE,
                 voters.stream().filter(MemberStatus::reachable).count());
+        if (f.cluster().voters().target() > 0) {
+            values.put(VoterFigures.STANDBYS, (double)
+                    VoterFigures.standbys(f.cluster().voters()).stream()
+                            .filter(VoterStatus.Member::live)
+                            .count());
+        }
         put(
                 values,
                 NodeFigure.LAG_ENTRIES,

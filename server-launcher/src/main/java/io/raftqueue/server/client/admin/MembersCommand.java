@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.MemberTexts;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -63,7 +64,7 @@ public final class MembersCommand implements Callable<Integer> {
     private static List<String> row(JsonNode member) {
         return List.of(
                 member.path("id").asText(),
-                member.path("role").asText(),
+                MemberTexts.role(member),
                 Output.orDash(member.path("raftAddress").asText("")),
                 Output.orDash(member.path("httpAddress").asText("")),
                 Output.orDash(member.path("lag").asText("")),
@@ -84,8 +85,8 @@ public final class MembersCommand implements Callable<Integer> {
             @Mixin ServerOptions serverOptions)
             throws InterruptedException {
         HostPort raft = OptionValue.address("HOST:PORT", address, HostPort.Use.CONNECT);
-        ClusterClient.Request join =
-                serverOptions.connect().skipUnresponsive().post("/join").idempotent();
+        ClusterClient cluster = serverOptions.connect().skipUnresponsive();
+        ClusterClient.Request join = cluster.post("/join").idempotent();
         NodeClient.Response response = join.body(JsonNodeFactory.instance
                         .objectNode()
                         .put("id", id)
@@ -95,12 +96,12 @@ public final class MembersCommand implements Callable<Integer> {
         if (!response.isSuccess()) {
             throw join.toFailure(response);
         }
-        serverOptions
-                .output()
-                .line(id
-                        + (response.status() == 202
-                                ? " gets the messages now, and then its vote: \"queue members\" shows its lag"
-                                : " is a member with a vote"));
+        String outcome = response.status() != 202
+                ? " is a member with a vote"
+                : cluster.get(MEMBERS).json().has("voters")
+                        ? " gets the messages now, and stands by until the cluster needs its vote"
+                        : " gets the messages now, and then its vote: \"queue members\" shows its lag";
+        serverOptions.output().line(id + outcome);
         return 0;
     }
 

@@ -1,0 +1,125 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.RaftNode;
+import io.raftqueue.pages.Page;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Runs the properties of the page on scaling. Loopback addresses stand for its host names. */
+@Tag("slow")
+@Timeout(300)
+@EnabledOnOs(OS.LINUX) // other systems have only one loopback address
+class ScalingTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(45);
+
+    @TempDir
+    Path directory;
+
+    @RegisterExtension
+    final Applications applications = new Applications();
+
+    private final int port = FreePorts.one();
+
+    private ConfigurableApplicationContext start(int block, int instance, String... overrides) throws IOException {
+        String text = Page.of("library/docs/scaling.md")
+                .blocks("properties")
+                .get(block)
+                .text()
+                .replace("${HOSTNAME}", "app-" + instance)
+                .replace("${POD_IP}", "127.0.0.1" + instance)
+                .replaceAll("app-(\\d)\\.app-nodes", "127.0.0.1$1")
+                .replace("app-nodes", "127.0.0.10")
+                .replace(":3001", ":" + port)
+                .replace("/data", directory.resolve("app-" + instance).toString());
+        Map<String, String> properties = new LinkedHashMap<>();
+        Stream.of(
+                        text.lines(),
+                        Stream.of("raftqueue.timeout=2s", "raftqueue.queues.orders.max-deliveries=" + (5 + instance)),
+                        Stream.of(overrides))
+                .flatMap(lines -> lines)
+                .forEach(line -> properties.put(line.substring(0, line.indexOf('=')), line));
+        return applications.start(properties.values().toArray(String[]::new));
+    }
+
+    private static void awaitReady(ConfigurableApplicationContext application) {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(application.getBean(QueueHealth.class).check().status()).isEqualTo(QueueHealth.Status.UP);
+            assertThat(application.getBean(ApplicationAvailability.class).getReadinessState())
+                    .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
+        });
+    }
+
+    private static void awaitMembers(ConfigurableApplicationContext observer, List<String> voters, int members) {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            List<MemberStatus> all = observer.getBean(RaftNode.class).status().members();
+            assertThat(all).hasSize(members);
+            assertThat(all.stream().filter(MemberStatus::voter).map(MemberStatus::id))
+                    .containsExactlyInAnyOrderElementsOf(voters);
+        });
+    }
+
+    @Test
+    void anUnlistedPodWaitsForTheListedOnesAndThenStandsBy() throws Exception {
+        var standby = start(0, 3);
+        assertThat(standby.getBean(QueueHealth.class).check().status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
+        start(0, 4).close(); // scaled down before it was ever ready
+
+        List<ConfigurableApplicationContext> listed = new ArrayList<>();
+        for (int pod = 0; pod < 3; pod++) {
+            listed.add(start(0, pod));
+        }
+        awaitReady(standby);
+        awaitMembers(standby, List.of("app-0", "app-1", "app-2"), 4);
+        standby.getBean(QueueTemplate.class).send("orders", "hello");
+
+        var newest = start(0, 5);
+        awaitReady(newest);
+        var orders = listed.get(0).getBean(QueueTemplate.class).queue("orders", String.class);
+        await().atMost(TIMEOUT)
+                .until(() -> orders.settings().get("maxDeliveries").equals("10"));
+
+        newest.close();
+        standby.close();
+        awaitMembers(listed.get(0), List.of("app-0", "app-1", "app-2"), 3);
+        assertThat(orders.take()).isEqualTo("hello");
+    }
+
+    @Test
+    void theInstanceThatBootstrapsHandsItsVoteOver() throws Exception {
+        var first = start(1, 0, "raftqueue.bootstrap=true", "raftqueue.join=");
+        awaitReady(first);
+        first.getBean(QueueTemplate.class).send("orders", "hello");
+        List<ConfigurableApplicationContext> others = List.of(start(1, 1), start(1, 2), start(1, 3));
+        others.forEach(ScalingTest::awaitReady);
+
+        first.close();
+
+        awaitMembers(others.get(0), List.of("app-1", "app-2", "app-3"), 3);
+        assertThat(others.get(0)
+                        .getBean(QueueTemplate.class)
+                        .queue("orders", String.class)
+                        .take())
+                .isEqualTo("hello");
+    }
+}
