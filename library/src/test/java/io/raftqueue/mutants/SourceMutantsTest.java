@@ -197,6 +197,12 @@ class SourceMutantsTest {
         TRANSFER_RESENDS_LOCAL_MESSAGES(
                 "log.SnapshotTransferTest#bodiesTheReceiverHasAreSkipped",
                 change("log/IncomingSnapshot", "            copyFromLocalLog();", "")),
+        REJOIN_SKIPS_THE_MARKER(
+                "replica.RejoinScenariosTest#crashAtEveryStepForgetsNothing",
+                change(
+                        "log/RejoinFiles",
+                        "        marker.write(disk);",
+                        "replaceIncarnation(disk, marker, () -> new UUID(7, 7)); marker.write(disk);")),
         SNAPSHOT_DROPS_QUEUES_OF_THE_NEXT_ONE(
                 "log.MessagesAndSnapshotsTest#queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery",
                 change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {")),

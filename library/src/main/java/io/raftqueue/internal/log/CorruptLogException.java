@@ -34,7 +34,7 @@ public final class CorruptLogException extends LogException {
     }
 
     /** Returns the message without the remedy. */
-    String finding() {
+    public String finding() {
         return finding;
     }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * LOCK                        held while open; names the owner
  * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook;
- *                             3 and 4: see {@link StoredTransport}; 5 to 8: as 1 to 4, and bodies are missing
+ *                             3 and 4: see {@link StoredTransport}; 5 to 8: as 1 to 4, and bodies are missing;
+ *                             9 to 16: as 1 to 8, and the node is rejoining
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
  * durable                     {@link DurableWatermark}: the durable watermark of the log
@@ -34,15 +36,19 @@ import org.jspecify.annotations.Nullable;
  * reserve                     space that is released when the disk is full
  * restored                    {@link RestoredFile}: other nodes may have newer data
  * former-addresses            {@link FormerAddressesFile}: where the cluster ran before this node got another members list
+ * rejoin                      {@link RejoinMarker}: the node is replacing a damaged log
+ * damaged-*                   that log, see {@link RejoinFiles}
  * *.tmp                       leftovers of unpublished files; removed at start
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
     static final String FORMAT_FILE = "FORMAT";
     static final String TEMPORARY = ".tmp";
-    static final int FORMAT = 8;
+    static final int FORMAT = 16;
     /** Added to the format number while the {@link DamageFile} is valid. */
     private static final int DAMAGE_FLAG = 4;
+    /** Added to the format number while there may be a {@link RejoinMarker}. */
+    static final int REJOIN_FLAG = 8;
 
     private static final String FORMAT_PREFIX = "raftqueue-data ";
     private static final Pattern FORMAT_LINE = Pattern.compile(FORMAT_PREFIX + "[0-9]{1,6}");
@@ -53,6 +59,9 @@ public final class DataDirectory implements AutoCloseable {
             TermAndVote.NAME,
             DiskReserve.NAME,
             RestoredFile.NAME,
+            RejoinMarker.NAME,
+            RejoinFiles.PREFIX + FORMAT_FILE,
+            RejoinFiles.PREFIX + IdentityFile.NAME,
             DamageFile.NAME,
             FormerAddressesFile.NAME);
 
@@ -138,6 +147,12 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
         if (names.contains(IdentityFile.NAME)) {
+            RejoinMarker marker = RejoinMarker.read(disk);
+            if (marker != null) {
+                RejoinFiles.replaceIncarnation(disk, marker, uuids);
+            } else if (readStoredFormat(disk, names) > REJOIN_FLAG) { // a crash came between the flag and the marker
+                writeFormat(disk, readFormat(disk, names));
+            }
             return IdentityFile.openNextEpoch(disk, nodeName, uuids.get());
         }
         checkUnused(disk, names);
@@ -150,7 +165,9 @@ public final class DataDirectory implements AutoCloseable {
     /** Throws if the directory has a node's files but no identity. */
     static void checkUnused(DiskDirectory disk, List<String> names) {
         for (String name : names) {
-            if (SegmentHeader.sequenceOf(name) >= 0 || name.equals(TermAndVote.NAME)) {
+            if (SegmentHeader.sequenceOf(name) >= 0
+                    || name.equals(TermAndVote.NAME)
+                    || name.equals(RejoinMarker.NAME)) {
                 throw new CorruptLogException(disk, IdentityFile.NAME, -1, "it is missing, though there is " + name);
             }
         }
@@ -183,12 +200,21 @@ public final class DataDirectory implements AutoCloseable {
                 || SnapshotFile.isName(stem);
     }
 
-    private static void writeFormat(DiskDirectory disk, int format) throws IOException {
-        try (DiskFile file = disk.create(FORMAT_FILE + TEMPORARY)) {
+    static void writeFormat(DiskDirectory disk, int format) throws IOException {
+        writeFormatFile(disk, FORMAT_FILE, withRejoinFlag(disk, format));
+    }
+
+    private static int withRejoinFlag(DiskDirectory disk, int format) throws IOException {
+        return format + (disk.list().contains(RejoinMarker.NAME) ? REJOIN_FLAG : 0);
+    }
+
+    static void writeFormatFile(DiskDirectory disk, String name, int format) throws IOException {
+        disk.delete(name + TEMPORARY);
+        try (DiskFile file = disk.create(name + TEMPORARY)) {
             file.writeFully(formatLine(format), 0);
             file.force();
         }
-        disk.rename(FORMAT_FILE + TEMPORARY, FORMAT_FILE);
+        disk.rename(name + TEMPORARY, name);
         disk.sync();
     }
 
@@ -204,13 +230,14 @@ public final class DataDirectory implements AutoCloseable {
     static void writeDamageFlag(DiskDirectory disk, boolean damaged) throws IOException {
         int format = withDamageFlag(readFormat(disk, disk.list()), damaged);
         try (DiskFile file = disk.open(FORMAT_FILE)) {
-            if (file.size() == formatLine(format).remaining()) {
-                file.writeFully(formatLine(format), 0);
+            ByteBuffer line = formatLine(withRejoinFlag(disk, format));
+            if (file.size() == line.remaining()) {
+                file.writeFully(line, 0);
                 file.force();
                 return;
             }
         }
-        writeFormat(disk, format); // another program has changed the line end
+        writeFormat(disk, format); // the number has another length, or another program has changed the line end
     }
 
     private static int withDamageFlag(int format, boolean damaged) {
@@ -221,7 +248,13 @@ public final class DataDirectory implements AutoCloseable {
         return StoredTransport.ofFormat(withDamageFlag(readFormat(disk, names), false));
     }
 
-    private static int readFormat(DiskDirectory disk, List<String> names) throws IOException {
+    /** Returns the format number without {@link #REJOIN_FLAG}. */
+    static int readFormat(DiskDirectory disk, List<String> names) throws IOException {
+        int stored = readStoredFormat(disk, names);
+        return stored > REJOIN_FLAG ? stored - REJOIN_FLAG : stored;
+    }
+
+    private static int readStoredFormat(DiskDirectory disk, List<String> names) throws IOException {
         if (!names.contains(FORMAT_FILE)) {
             if (names.contains(IdentityFile.NAME)) {
                 throw new CorruptLogException(
@@ -255,6 +288,32 @@ public final class DataDirectory implements AutoCloseable {
     public void recordTransport(StoredTransport transport) throws IOException {
         if (transport != transportOf(disk)) {
             writeFormat(disk, withDamageFlag(transport.format, hasDamageFlag(disk)));
+        }
+    }
+
+    /** Returns the marker of an unfinished rejoin, or null. */
+    public @Nullable RejoinMarker rejoinMarker() {
+        try {
+            return RejoinMarker.read(disk);
+        } catch (IOException e) {
+            throw new LogFailedException("cannot read " + disk.path() + "/" + RejoinMarker.NAME + ": " + e, e);
+        }
+    }
+
+    /**
+     * Durably gives up the damaged log, which must be closed. When the directory is opened again, it has a new incarnation and an
+     * empty log, and can enter only its old cluster. See {@link RejoinFiles}.
+     */
+    public void beginRejoin(String leaderAddress, String ownAddress) {
+        UUID cluster = Objects.requireNonNull(identity().clusterId(), "only a member of a cluster can rejoin");
+        var marker = new RejoinMarker(cluster, identity().incarnation(), leaderAddress, ownAddress);
+        try {
+            DiskReserve.useAtStart(disk, () -> {
+                RejoinFiles.begin(disk, marker);
+                return marker;
+            });
+        } catch (IOException e) {
+            throw new LogFailedException("cannot write " + disk.path() + "/" + RejoinMarker.NAME + ": " + e, e);
         }
     }
 

@@ -43,6 +43,12 @@ final class IdentityFile implements AutoCloseable {
         return new IdentityFile(SlotFile.create(disk, NAME, MAGIC, Checksum.UNSALTED, encode(identity)), identity);
     }
 
+    /** Atomically and durably creates or replaces an identity file. */
+    static void replace(DiskDirectory disk, String fileName, NodeIdentity identity) throws IOException {
+        SlotFile.create(disk, fileName, MAGIC, Checksum.UNSALTED, encode(identity))
+                .close();
+    }
+
     /**
      * Opens the file and advances the epoch by a random step, so that a restored older copy of the directory does not
      * repeat an epoch.

@@ -138,6 +138,7 @@ public final class LogInspector {
     static @Nullable NodeIdentity identity(DiskDirectory disk) throws IOException {
         List<String> names = disk.list();
         DataDirectory.checkFormat(disk, names);
+        RejoinFiles.checkNotRejoining(disk);
         if (names.contains(IdentityFile.NAME)) {
             NodeIdentity identity = IdentityFile.read(disk);
             DataDirectory.checkTermAndVoteExist(disk, identity);

@@ -5,6 +5,7 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.RaftStorage;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFullException;
+import io.raftqueue.internal.log.disk.OpeningDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     private final Reclaimer reclaimer;
     private final @Nullable UUID cluster;
     private volatile long lastTime;
+    private volatile boolean rejoining;
     private @Nullable IncomingSnapshot incoming;
 
     SegmentedLog(LogComponents parts, @Nullable UUID cluster) {
@@ -54,10 +56,17 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             var purpose = identity.clusterId() == null || identity.bootstrapPending()
                     ? LogComponents.Purpose.ALONE
                     : LogComponents.Purpose.MEMBER;
-            return new SegmentedLog(
+            boolean rejoining = disk.list().contains(RejoinMarker.NAME);
+            SegmentedLog log = new SegmentedLog(
                     DiskReserve.useAtStart(
-                            disk, () -> new LogComponents(disk, incarnation, options, bodies, background, purpose)),
+                            disk,
+                            () -> OpeningDirectory.run(
+                                    disk,
+                                    files -> new LogComponents(
+                                            files, incarnation, options, bodies, background, purpose))),
                     identity.clusterId());
+            log.rejoining = rejoining;
+            return log;
         } catch (DiskFullException e) {
             throw new NoSpaceException(
                     "not enough disk space for the log in " + disk.path() + " (" + e.getMessage()
@@ -535,6 +544,30 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             parts.disk.delete(RestoredFile.NAME);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot delete " + parts.disk.path() + "/" + RestoredFile.NAME, e);
+        }
+    }
+
+    /** Whether this log replaces a damaged one, and {@link #finishRejoin} has not succeeded yet. Cheap and thread-safe. */
+    public boolean isRejoining() {
+        return rejoining;
+    }
+
+    /** Deletes the damaged log and the {@link RejoinMarker}. Returns false if the disk is too full even for that. */
+    public boolean finishRejoin() {
+        parts.snapshots.publishing.lock();
+        try {
+            gate.check();
+            synchronized (parts.damage) { // it changes the format number too
+                RejoinFiles.finish(parts.disk);
+            }
+            rejoining = false;
+            return true;
+        } catch (DiskFullException full) {
+            return false;
+        } catch (IOException e) {
+            throw gate.fail("deleting the damaged log", e);
+        } finally {
+            parts.snapshots.publishing.unlock();
         }
     }
 

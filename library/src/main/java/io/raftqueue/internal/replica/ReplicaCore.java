@@ -78,6 +78,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     private final Applier applier;
     private final AppliedResults results;
     private final RestoreMarker restoreMarker;
+    private final RejoinCompletion rejoin;
     private final ClockSteps clockSteps;
     private final LeaderDiskSpace diskSpace;
     private final LeaderMaintenance maintenance;
@@ -121,6 +122,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
         this.transfers = new SnapshotTransfers(env, consensus, membership, this::onSnapshotInstalled, epoch << 16);
         this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
+        this.rejoin = new RejoinCompletion(env, consensus);
         this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, capacity.disk, forwarded);
         this.clockSteps = new ClockSteps(env.self().name(), consensus, state, wallClock, newOwnCommand());
         this.outcomeLimit = new OutcomeLimit(self, state, heap, session, newOwnCommand());
@@ -249,6 +251,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         outcomeLimit.tick(now);
         transfers.tick(now);
         log.damage().setRepairable(membership.damage().mayBeSupplied());
+        rejoin.tick();
         snapshots.tick(now);
         disk.tick(now);
         capacity.tick(now);

@@ -264,10 +264,10 @@ class LogCorruptionTest {
     @Test
     void newerFormatIsReportedAndRejected() {
         SimulatedDisk disk = StoppedNode.withEntries(true);
-        disk.put(DataDirectory.FORMAT_FILE, "raftqueue-data 9\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+        disk.put(DataDirectory.FORMAT_FILE, "raftqueue-data 99\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         assertThatThrownBy(() -> LogFixture.open(disk))
                 .isInstanceOf(WrongDirectoryException.class)
-                .hasMessageContaining("has format 9, this release reads up to 4");
+                .hasMessageContaining("has format 99, this release reads up to 16");
     }
 
     @Test

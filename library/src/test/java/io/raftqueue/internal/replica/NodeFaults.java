@@ -217,6 +217,9 @@ final class NodeFaults {
     }
 
     private void membership() {
+        if (nodes.promises != null && !wiped && wipe()) {
+            return;
+        }
         if (!wiped && random.nextInt(6) == 0 && wipe()) {
             return;
         }
@@ -318,9 +321,23 @@ final class NodeFaults {
             }
         }
         wiped = true;
+        if (nodes.promises != null) {
+            damageLog(victim);
+            return true;
+        }
         nodes.wipe(victim);
         breakLinks(victim);
         nodes.start(victim);
         return true;
+    }
+
+    /** The other faults hit the rejoin at random steps, and a power cut is aimed at its first ones. */
+    private void damageLog(SimulatedMember victim) {
+        nodes.crash(victim, false);
+        StartupDamage.values()[random.nextInt(StartupDamage.values().length)].apply(victim.disk);
+        victim.disk = victim.disk.killed(); // so that the damage outlasts a power cut
+        breakLinks(victim);
+        nodes.start(victim);
+        victim.disk.faultIn(random.nextInt(120), Fault.POWER_CUT);
     }
 }

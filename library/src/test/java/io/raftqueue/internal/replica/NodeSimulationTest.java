@@ -78,6 +78,24 @@ class NodeSimulationTest {
     }
 
     @Test
+    @Tag("gate")
+    void membersWithDamagedLogsForgetNothing() {
+        NodeCampaign c =
+                NodeCampaign.run(FIRST_SEED, Math.max(1, SCHEDULES / 4), THREADS, NodeSimulationTest::withDamage);
+        if (c.failure != null) {
+            System.out.println(NodeCampaign.explain(c.failure, NodeSimulationTest::withDamage));
+        }
+        assertThat(c.failure).isNull();
+    }
+
+    private static NodeSchedule withDamage(long seed) {
+        NodeSchedule schedule = new NodeSchedule(seed, seed % 4 == 0 ? 5 : 3);
+        schedule.nodes.promises = new Promises(schedule.nodes);
+        schedule.settlesOneIn = 10;
+        return schedule;
+    }
+
+    @Test
     void sameSeedProducesSameHistory() {
         for (long seed = 1; seed <= 5; seed++) {
             assertThat(new NodeSchedule(seed, 3).run()).isEqualTo(new NodeSchedule(seed, 3).run());

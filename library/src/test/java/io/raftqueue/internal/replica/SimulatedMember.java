@@ -8,10 +8,12 @@ import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.membership.LeaderSearch;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.membership.StoredConfiguration;
@@ -78,6 +80,10 @@ final class SimulatedMember extends NoOpEvents {
     int voters;
     /** Whether it is gone for good, so that another member may have its address. */
     boolean retired;
+
+    /** Set while the member is not up, because its start has found damage and looks for a leader. */
+    @Nullable
+    LeaderSearch search;
 
     boolean up;
     /** Whether the data directory has been opened before. */
@@ -195,14 +201,23 @@ final class SimulatedMember extends NoOpEvents {
     void start() {
         Supplier<UUID> uuids = startedBefore && !nodes.uniqueSessions ? () -> new UUID(0, 0) : nodes::uuid;
         directory = DataDirectory.open(disk, name, nodes.identityByName ? () -> new UUID(0xB0B, slot) : uuids);
-        log = directory.openLog(nodes.logOptions.withFsync(nodes.fsync), this::body, diskTasks::add);
+        try {
+            log = directory.openLog(nodes.logOptions.withFsync(nodes.fsync), this::body, diskTasks::add);
+        } catch (CorruptLogException damage) {
+            if (nodes.promises == null || !LeaderSearch.isPossible(directory.identity(), begin)) {
+                throw damage;
+            }
+            nodes.log(() -> name + " looks for a leader: " + damage.finding());
+            search = new LeaderSearch(directory.identity(), address, begin, nodes.options, nodes.uuid(), now());
+            return;
+        }
         core = new ReplicaCore(new Environment(
                 new LocalNode(
                         directory.identity(),
                         "./" + name,
                         address,
                         "",
-                        begin,
+                        LeaderSearch.begin(begin, directory.rejoinMarker()),
                         directory::adoptCluster,
                         formerAddresses(),
                         null,
@@ -234,6 +249,20 @@ final class SimulatedMember extends NoOpEvents {
         dirty = true;
     }
 
+    /** Continues the search of a damaged member. At its end the member starts again, as under a supervisor. */
+    void continueSearch() {
+        if (!search.isOver(now())) {
+            search.ask((to, hello) -> nodes.send(this, to, hello));
+            return;
+        }
+        if (search.leaderAddress() != null) {
+            directory.beginRejoin(search.leaderAddress(), address);
+        }
+        search = null;
+        directory.close();
+        nodes.start(this);
+    }
+
     private ByteSource.Range body(ByteSource batch, int slot) {
         if (noMemoryForBodies) {
             throw new OutOfMemoryError("Java heap space");
@@ -249,6 +278,7 @@ final class SimulatedMember extends NoOpEvents {
     void crash(boolean powerCut) {
         nodes.log(() -> name + (powerCut ? " loses power" : " is killed"));
         up = false;
+        search = null;
         dirty = false;
         raftTasks.clear();
         diskTasks.clear();

@@ -54,6 +54,10 @@ final class SimulatedNodes {
     @Nullable
     SimulatedWorkers workers;
 
+    /** Set by tests that damage logs. Without it, a start that finds damage is a violation. */
+    @Nullable
+    Promises promises;
+
     final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
     final SimulatedNetwork network;
@@ -147,11 +151,13 @@ final class SimulatedNodes {
 
     /** Starts the member. On a full disk it stays down until it is started again with free space. */
     void start(SimulatedMember m) {
-        if (m.stopped) {
+        if (m.stopped || m.search != null) {
             return;
         }
         try {
             m.start();
+        } catch (SimulatedDisk.PowerCut cut) {
+            crash(m, true);
         } catch (NoSpaceException full) {
             log(() -> m.name + " does not start: " + full.getMessage());
             m.crash(false);
@@ -246,6 +252,9 @@ final class SimulatedNodes {
 
     void send(SimulatedMember from, String to, PeerMessage.Envelope message) {
         log(() -> from.name + " -> " + to + " " + brief(message.message()));
+        if (promises != null) {
+            promises.onSend(from, message.message());
+        }
         if (!forwardsReads
                 && message.message() instanceof PeerMessage.Consensus c
                 && c.envelope().message() instanceof ReadRequest request) {
@@ -255,7 +264,9 @@ final class SimulatedNodes {
         for (SimulatedMember m : members) {
             if (m.address.equals(to) && !m.retired) {
                 PeerMessage.Envelope carried = interceptor.apply(message);
-                if (carried != null) {
+                if (carried != null && m.search != null && !network.isCut(from.slot, m.slot)) {
+                    m.search.receive(carried, m.now());
+                } else if (carried != null) {
                     network.send(from.slot, m.slot, carried);
                 }
                 return;
@@ -338,6 +349,8 @@ final class SimulatedNodes {
         for (SimulatedMember m : List.copyOf(members)) {
             if (isRunning(m)) {
                 run(m, m::tick);
+            } else if (m.search != null) {
+                run(m, m::continueSearch);
             }
         }
     }

@@ -25,6 +25,11 @@ public sealed interface StackSource permits StackXml, StackSource.Given, StackSo
     /** Returns the channel, not yet connected. */
     JChannel open(String name, PeerEndpoint endpoint) throws Exception;
 
+    /** Whether {@link #open} works again after its channel was closed. */
+    default boolean isReusable() {
+        return true;
+    }
+
     /** Whether nodes find each other by the name of their group. */
     boolean usesGroup();
 
@@ -65,6 +70,11 @@ public sealed interface StackSource permits StackXml, StackSource.Given, StackSo
         }
 
         @Override
+        public boolean isReusable() {
+            return stack.isReusable();
+        }
+
+        @Override
         public boolean usesGroup() {
             return stack.usesGroup();
         }
@@ -97,6 +107,11 @@ public sealed interface StackSource permits StackXml, StackSource.Given, StackSo
         @Override
         public JChannel open(String name, PeerEndpoint endpoint) {
             return channel;
+        }
+
+        @Override
+        public boolean isReusable() {
+            return false;
         }
 
         @Override

@@ -21,14 +21,17 @@ import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.jgroups.stack.StackXml;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.DirectoryInUseException;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.LogOptions;
+import io.raftqueue.internal.log.RejoinMarker;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.log.WrongDirectoryException;
 import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.membership.LeaderSearch;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.membership.StoredConfiguration;
 import io.raftqueue.internal.net.PeerEndpoint;
@@ -164,7 +167,7 @@ final class ReplicaStack {
                             options.directory().toString(),
                             raftAddress,
                             options.httpAddress(),
-                            options.begin(),
+                            LeaderSearch.begin(options.begin(), directory.rejoinMarker()),
                             directory::adoptCluster,
                             StartupAddresses.checkList(
                                     directory, StoredConfiguration.newest(log), options.begin(), raftAddress, voters),
@@ -215,7 +218,12 @@ final class ReplicaStack {
         try {
             TestedVersion.check();
             choice.check(options.tls() != null);
-            return new ReplicaStack(options, choice, timing, heap, voters, supervisor, events, node, onFailure);
+            try {
+                return new ReplicaStack(options, choice, timing, heap, voters, supervisor, events, node, onFailure);
+            } catch (CorruptLogException damage) {
+                new DamagedStart(options, choice, timing, damage).beginRejoin();
+                return new ReplicaStack(options, choice, timing, heap, voters, supervisor, events, node, onFailure);
+            }
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {
@@ -243,7 +251,11 @@ final class ReplicaStack {
 
     private String raftAddress() {
         String configured = options.raftAddress();
-        return configured.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : configured;
+        if (!configured.isEmpty()) {
+            return configured;
+        }
+        RejoinMarker marker = directory.rejoinMarker();
+        return marker != null ? marker.ownAddress() : StoredConfiguration.raftAddress(log, directory.identity());
     }
 
     String id() {

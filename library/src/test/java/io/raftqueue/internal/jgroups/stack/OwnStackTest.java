@@ -94,6 +94,23 @@ class OwnStackTest {
                 + file + "\" store_password=\"" + PASSWORD + "\"/>";
     }
 
+    @Test
+    @Tag("slow")
+    void damagedMemberRejoinsWithItsSecondChannel() throws Exception {
+        for (int node = 1; node <= 3; node++) {
+            start(node, channel(tcp, node));
+        }
+        cluster.awaitLeader();
+        cluster.queue(2).send("kept");
+        cluster.stop(2);
+        Files.delete(cluster.directory(2).resolve("raft-state"));
+
+        assertThatThrownBy(() -> start(2, channel(tcp, 2))).hasMessageContaining("start it again with a new one");
+        start(2, channel(tcp, 2)).awaitReady(Stacks.TIMEOUT);
+
+        assertThat(cluster.queue(2).poll()).isEqualTo("kept");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Tag("slow")
