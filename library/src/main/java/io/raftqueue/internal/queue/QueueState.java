@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import java.util.Comparator;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
@@ -206,22 +207,35 @@ public final class QueueState {
      * applied, at the same index on every member. Until the first call, any node may open a session.
      *
      * <p>A closed session is fenced with the next epoch rather than deleted. Otherwise old batches would be reapplied
-     * when a removed member rejoins, or when they arrive late.
+     * when a removed member rejoins, or when they arrive late. Only the last {@link Session#MAX_CLOSED} are kept.
      *
      * @param incarnations all members, both voters and learners
      */
     public void retainSessions(Set<UUID> incarnations) {
+        boolean limited = Rules.of(level()).has(Rule.LIMITS_CLOSED_SESSIONS);
         SortedSet<UUID> removed = new TreeSet<>(members);
         removed.removeAll(incarnations);
         for (UUID node : members.isEmpty() ? List.copyOf(sessions.keySet()) : removed) {
             Session session = sessions.get(node);
             if (session != null && !incarnations.contains(node)) {
-                session.startEpoch(session.epoch() + 1);
+                session.close(limited ? appliedIndex : 0);
             }
         }
         members.clear();
         members.addAll(incarnations);
         queues.outcomeBudget.retainMembers(incarnations);
+        if (limited) {
+            forgetOldestClosedSessions();
+        }
+    }
+
+    private void forgetOldestClosedSessions() {
+        List<UUID> closed = sessions.entrySet().stream()
+                .filter(session -> !members.contains(session.getKey()))
+                .sorted(Comparator.comparingLong(session -> session.getValue().closedAt()))
+                .map(Map.Entry::getKey)
+                .toList();
+        closed.subList(0, Math.max(0, closed.size() - Session.MAX_CLOSED)).forEach(sessions::remove);
     }
 
     /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */

@@ -103,7 +103,9 @@ enum Rule {
     /** The takes of one request of a client are limited together: see {@link RequestTakes}. */
     LIMITS_TAKES_OF_REQUEST(CommandCodec.LEVEL_10),
     /** A tenant goes ahead of one with fewer leases only for its second lease, and only while no tenant holds two. */
-    OVERTAKES_ONE_AT_A_TIME(CommandCodec.LEVEL_11);
+    OVERTAKES_ONE_AT_A_TIME(CommandCodec.LEVEL_11),
+    /** Only the sessions of the last {@link Session#MAX_CLOSED} removed members are kept. */
+    LIMITS_CLOSED_SESSIONS(CommandCodec.LEVEL_11);
 
     /** The lowest level at which the rule holds. */
     final int level;

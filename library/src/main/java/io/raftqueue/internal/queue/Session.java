@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.ResultCodec;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -21,8 +22,14 @@ final class Session {
     /** The maximum bytes of cached results per session. The newest batch's results are kept regardless of size. */
     static final int MAX_CACHED_RESULT_BYTES = 64 << 10;
 
+    /** The number of removed members whose sessions stay fenced. Where instances get new names, each deployment adds some. */
+    static final int MAX_CLOSED = 1_000;
+
     private long epoch;
     private long lastSerial;
+
+    /** The index of the entry that last closed it; 0 if that was before {@link Rule#LIMITS_CLOSED_SESSIONS}. */
+    private long closedAt;
 
     /** Encoded results, oldest first; the last element belongs to {@link #lastSerial}. */
     private final ArrayDeque<byte[]> cached = new ArrayDeque<>();
@@ -47,6 +54,16 @@ final class Session {
         lastSerial = 0;
         cached.clear();
         cachedBytes = 0;
+    }
+
+    /** Fences the session, because its member was removed. */
+    void close(long index) {
+        startEpoch(epoch + 1);
+        closedAt = index;
+    }
+
+    long closedAt() {
+        return closedAt;
     }
 
     void recordResults(long serial, List<Result> results) {
@@ -75,9 +92,12 @@ final class Session {
         return results;
     }
 
-    void write(WireWriter out) {
+    void write(WireWriter out, int level) {
         out.putVarint(epoch);
         out.putVarint(lastSerial);
+        if (lastSerial == 0 && level >= CommandCodec.LEVEL_11) {
+            out.putVarint(closedAt);
+        }
         out.putVarint(cached.size());
         for (byte[] encoded : cached) {
             out.putVarint(encoded.length);
@@ -85,9 +105,12 @@ final class Session {
         }
     }
 
-    static Session read(WireReader in) {
+    static Session read(WireReader in, int level) {
         Session session = new Session(in.getVarint(0, Long.MAX_VALUE, "epoch"));
         session.lastSerial = in.getVarint(0, Long.MAX_VALUE, "last serial");
+        if (session.lastSerial == 0 && level >= CommandCodec.LEVEL_11) {
+            session.closedAt = in.getVarint(0, Long.MAX_VALUE, "index of the removal");
+        }
         int maxCount = (int) Math.min(MAX_CACHED_RESULTS, session.lastSerial);
         int count = in.getCount(Math.min(1, maxCount), maxCount, 2, "number of cached results");
         for (int i = 0; i < count; i++) {

@@ -25,6 +25,7 @@ import java.util.function.IntFunction;
  * members    varint count, then 16 bytes each, ascending; none: any node may open a session
  * sessions   varint count, then each, ascending by node:
  *              node 16 bytes, varint epoch, varint last serial (0: fenced, because the member was removed),
+ *              (11) if fenced, varint index of the removal,
  *              varint number of cached results, each: varint length, bytes as ResultCodec writes them
  * limits     varint maximum number of queues
  * floors     varint next queue uid, varint first id of the next queue
@@ -114,7 +115,7 @@ final class StateSnapshot {
         long time = in.getVarint(0, Long.MAX_VALUE, "time");
         long wallClockOffset = version < CommandCodec.LEVEL_6 ? 0 : in.getVarint(0, time, "wall clock offset");
         SortedSet<UUID> members = readMembers(in);
-        return new Head(version, appliedIndex, time, wallClockOffset, members, readSessions(in));
+        return new Head(version, appliedIndex, time, wallClockOffset, members, readSessions(in, version));
     }
 
     private static void writeContent(QueueState state, Image image) {
@@ -124,7 +125,7 @@ final class StateSnapshot {
         out.putVarint(state.sessions().size());
         for (Map.Entry<UUID, Session> session : state.sessions().entrySet()) {
             out.putUuid(session.getKey());
-            session.getValue().write(out);
+            session.getValue().write(out, state.level());
         }
         state.queues().write(image);
     }
@@ -142,7 +143,7 @@ final class StateSnapshot {
         return members;
     }
 
-    private static SortedMap<UUID, Session> readSessions(WireReader in) {
+    private static SortedMap<UUID, Session> readSessions(WireReader in, int level) {
         SortedMap<UUID, Session> sessions = new TreeMap<>();
         int count = in.getCount(0, Integer.MAX_VALUE, 19, "number of sessions");
         for (int i = 0; i < count; i++) {
@@ -150,7 +151,7 @@ final class StateSnapshot {
             if (i > 0 && node.compareTo(sessions.lastKey()) <= 0) {
                 throw in.malformed("session of " + node + " out of order");
             }
-            sessions.put(node, Session.read(in));
+            sessions.put(node, Session.read(in, level));
         }
         return sessions;
     }

@@ -182,6 +182,23 @@ class QueueStateTest {
         assertThat(restored.sessionEpoch(NODE)).isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {CommandCodec.LEVEL_10, CommandCodec.LEVEL_11})
+    @Tag("heavy")
+    void fromLevel11OnlyTheLatestRemovedMembersStayFenced(int level) {
+        int last = Session.MAX_CLOSED + 2;
+        for (int i = 1; i <= last; i++) {
+            var member = new UUID(0, -i); // the oldest sorts last
+            state.retainSessions(Set.of(member));
+            state.apply(i, 0, new CommandBatch(level, member, 1, 1, List.of(new Command.Purge("q"))), Changes.NONE);
+            state = i == last - 1 ? QueueState.restore(state.snapshot()) : state;
+        }
+
+        assertThat(state.sessionEpoch(new UUID(0, -1))).isEqualTo(level == CommandCodec.LEVEL_10 ? 2 : -1);
+        assertThat(state.sessionEpoch(new UUID(0, -2))).isEqualTo(2);
+        assertThat(state.sessionEpoch(new UUID(0, 1 - last))).isEqualTo(2);
+    }
+
     @Test
     void cachedTakesComeFromCachedResults() {
         Command take = new Command.Take("q", 2);

@@ -111,6 +111,7 @@ class VoterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void aStandbyReplacesALostVoterAndYieldsWhenItReturns() {
         Fleet fleet = withStandbys(true, 1);
         SimulatedMember lost = fleet.scenario.leader();
@@ -191,6 +192,19 @@ class VoterScenariosTest {
     }
 
     @Test
+    void aStandbyWithoutAMajorityForgetsItsLeaderAndNamesTheMissingVoters() {
+        Fleet fleet = withStandbys(true, 1);
+        fleet.kill(fleet.node(0));
+        fleet.kill(fleet.node(1));
+        fleet.advance(4);
+
+        assertThat(fleet.status(fleet.node(3)).leaderId()).isNull();
+        assertThat(fleet.status(fleet.node(3)).notReady().get(0)).contains("no response from node0 at", "node1 at");
+        fleet.start(fleet.node(1));
+        fleet.awaitReady(fleet.running());
+    }
+
+    @Test
     void withoutACandidateAVoterClosesAtOnceAndKeepsItsVote() {
         var fleet = new Fleet(1, 3, false);
         List<SimulatedMember> all = fleet.running();
@@ -207,6 +221,7 @@ class VoterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void aPausedStandbyIsRemovedAndRejoinsWithItsCallsIntact() {
         Fleet fleet = withStandbys(true, 1);
         SimulatedMember standby = fleet.node(3);
@@ -267,6 +282,7 @@ class VoterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
     void aNamesakeAtAnotherAddressWaitsAMinuteAndThenLocksOutItsPredecessor() {
         var fleet = new Fleet(1, 3, false);
         SimulatedMember old = fleet.node(2);

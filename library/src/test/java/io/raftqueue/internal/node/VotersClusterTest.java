@@ -1,0 +1,184 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeFigure;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
+import io.raftqueue.internal.time.ManualClock;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Real nodes with the {@code voters} option come and go, without an administrative call. */
+class VotersClusterTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final List<String> LISTED = List.of("node01", "node02", "node03");
+
+    @TempDir
+    Path directory;
+
+    private final List<String> confirmed = new ArrayList<>();
+
+    private static List<String> members(RaftNode node) {
+        return node.status().members().stream().map(MemberStatus::id).sorted().toList();
+    }
+
+    private static List<String> voters(RaftNode node) {
+        return node.status().members().stream()
+                .filter(MemberStatus::voter)
+                .map(MemberStatus::id)
+                .sorted()
+                .toList();
+    }
+
+    private static RaftQueue<String> orders(RaftNode node) {
+        return node.queue("orders", PayloadCodec.string()).withTimeout(TIMEOUT);
+    }
+
+    /** Waits until each running node is ready, and sends through it. */
+    private void sendThroughAll(ClusterFixture cluster) throws InterruptedException {
+        for (RaftNode node : cluster.nodes()) {
+            node.awaitReady(TIMEOUT);
+            String message = "m" + confirmed.size();
+            orders(node).send(message);
+            confirmed.add(message);
+        }
+    }
+
+    private static void stopTogether(ClusterFixture cluster, IntStream nodes) {
+        nodes.mapToObj(node -> CompletableFuture.runAsync(() -> cluster.stop(node), task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+    }
+
+    private void assertAllDelivered(RaftNode node) {
+        List<String> delivered = new ArrayList<>();
+        orders(node).asBlockingQueue().drainTo(delivered);
+        assertThat(delivered).isEqualTo(confirmed);
+    }
+
+    private ClusterFixture cluster(int nodes) {
+        return new ClusterFixture(directory, nodes)
+                .with((node, builder) -> builder.voters(3).jmx(false).diskWatermarkBytes(0));
+    }
+
+    @Test
+    @Tag("slow")
+    void scalesToSixteenAndBackThenToZeroAndBack() throws InterruptedException {
+        try (ClusterFixture cluster = cluster(16)) {
+            String[] list = List.of(cluster.members()).subList(0, 3).toArray(String[]::new);
+            IntStream.rangeClosed(1, 16).forEach(node -> cluster.startAt(node, builder -> builder.members(list)));
+            sendThroughAll(cluster);
+            assertThat(members(cluster.node(16))).hasSize(16);
+
+            stopTogether(cluster, IntStream.rangeClosed(4, 16));
+            await().atMost(TIMEOUT.multipliedBy(2)).until(() -> members(cluster.node(1)), LISTED::equals);
+            sendThroughAll(cluster);
+            stopTogether(cluster, IntStream.rangeClosed(1, 3));
+            IntStream.rangeClosed(1, 5).forEach(node -> cluster.startAt(node, builder -> builder.members(list)));
+            sendThroughAll(cluster);
+
+            assertThat(voters(cluster.node(5))).isEqualTo(LISTED);
+            assertAllDelivered(cluster.node(5));
+        }
+    }
+
+    @ParameterizedTest(name = "{0} at a time")
+    @ValueSource(ints = {1, 3})
+    @Tag("slow")
+    void tenDeploymentsUseNewNames(int surge) throws InterruptedException {
+        try (ClusterFixture cluster = cluster(33)) {
+            cluster.bootstrap();
+            IntStream.rangeClosed(2, 3).forEach(node -> cluster.startAt(node, b -> b.join(cluster.raftAddress(1))));
+            sendThroughAll(cluster);
+            for (int next = 4; next <= 33; next += surge) {
+                String contact = cluster.raftAddress(next - 1);
+                IntStream.range(next, next + surge).forEach(node -> cluster.startAt(node, b -> b.join(contact)));
+                sendThroughAll(cluster);
+                stopTogether(cluster, IntStream.range(next - 3, next - 3 + surge));
+                sendThroughAll(cluster);
+            }
+
+            List<String> last = List.of("node031", "node032", "node033");
+            await().atMost(TIMEOUT.multipliedBy(2)).until(() -> members(cluster.node(33)), last::equals);
+            assertThat(voters(cluster.node(33))).isEqualTo(last);
+            assertAllDelivered(cluster.node(33));
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void aStandbyReplacesALostVoterAndASecondFailureIsSurvived() {
+        var clock = new ManualClock();
+        List<String> addresses = ReplicasFixture.freeAddresses(4);
+        List<MemberNode> running = new ArrayList<>();
+        try (var log = new LoggedLines(ClusterEventLog.class)) {
+            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses, clock)));
+            MemberNode standby = running.get(3);
+            runUntil(clock, running, () -> running.stream().allMatch(node -> node.status().ready()));
+            CompletableFuture<?> first = orders(standby).sendAsync("first");
+            runUntil(clock, running, first::isDone);
+
+            running.remove(0).crash();
+            runUntil(clock, running, () -> standby.voterStatus().changes().size() == 2);
+            running.remove(0).crash();
+            CompletableFuture<?> second = orders(standby).sendAsync("second");
+            runUntil(clock, running, second::isDone);
+
+            assertThat(List.of(first.join(), second.join())).hasToString("[1, 2]");
+            assertThat(voters(standby)).containsExactly("node02", "node03", "node04");
+            assertThat(log.drain())
+                    .contains("INFO node04 sees a change of the members: node01 was demoted, because it has not responded"
+                            + " for a minute");
+        } finally {
+            running.forEach(MemberNode::crash);
+        }
+    }
+
+    private MemberNode start(int node, List<String> addresses, ManualClock clock) {
+        String id = ClusterFixture.id(node + 1);
+        var list = new Begin.Members(IntStream.range(0, 3)
+                .mapToObj(i -> LISTED.get(i) + "=" + addresses.get(i))
+                .toList());
+        return MemberNode.start(
+                new NodeOptions(
+                        id, directory.resolve(id), list, addresses.get(node), null, "", TIMEOUT, 1 << 20, 16 << 20, 0,
+                        false, false, List.of()),
+                new TransportChoice(TestTransport.SELECTED, null),
+                new Timing(clock, Timing.DEFAULT.electionTimeout()),
+                HeapBudget.ofThisProcess(),
+                3);
+    }
+
+    /** Advances the clock in steps, after each of which every Raft thread has run, so that none appears to stall. */
+    private static void runUntil(ManualClock clock, List<MemberNode> nodes, BooleanSupplier condition) {
+        await().atMost(TIMEOUT.multipliedBy(2)).pollInSameThread().pollInterval(Duration.ofMillis(2)).until(() -> {
+            if (nodes.stream().allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 200)) {
+                clock.advance(Duration.ofMillis(100));
+            }
+            return condition.getAsBoolean();
+        });
+    }
+}
