@@ -149,6 +149,7 @@ record RunningNode(
     @Override
     public void close() {
         InternalNode.of(node).limitStay(Shutdown.MAX_STAY);
+        InternalNode.of(node).announceClosing();
         if (jmx != null) {
             jmx.close();
         }

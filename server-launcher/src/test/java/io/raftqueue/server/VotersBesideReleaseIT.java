@@ -25,9 +25,11 @@ class VotersBesideReleaseIT {
         assertThat(cluster.send(1, "before").status()).isEqualTo(201);
 
         assertThat(closing.terminate()).isZero();
-        await().atMost(NodeProcess.TIMEOUT).until(() -> !released.stat("latest_configuration").contains("node03"));
         await().atMost(NodeProcess.TIMEOUT)
-                .untilAsserted(() -> assertThat(leader.warnings()).anyMatch(line -> line.contains("node02 runs without the voters option")));
+                .until(() -> !released.stat("latest_configuration").contains("node03"));
+        await().atMost(NodeProcess.TIMEOUT)
+                .untilAsserted(() -> assertThat(leader.warnings())
+                        .anyMatch(line -> line.contains("node02 runs without the voters option")));
         leader.kill();
 
         // The released member and the former standby are a majority only if both have followed the swap.
@@ -38,8 +40,7 @@ class VotersBesideReleaseIT {
     }
 
     private static void awaitReady(NodeProcess node) {
-        await()
-                .atMost(NodeProcess.TIMEOUT)
+        await().atMost(NodeProcess.TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> node.get("/readyz").status() == 200);
     }

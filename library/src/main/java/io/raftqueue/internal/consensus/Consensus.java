@@ -228,6 +228,16 @@ public final class Consensus {
         server.election.restartTimer();
     }
 
+    /** Makes a learner forget a leader that it has not heard from for an election timeout, as a voter does when it campaigns. */
+    public void forgetSilentLeader(long now) {
+        server.now = now;
+        if (server.role == RaftRole.LEARNER
+                && now - server.lastLeaderContactAt
+                        > server.options.electionTimeoutMax().toNanos()) {
+            server.setLeader(null);
+        }
+    }
+
     /**
      * Reports that the connection to a peer was lost. If the peer is the leader, this server campaigns soon. A leader
      * steps down soon unless enough peers reconnect.

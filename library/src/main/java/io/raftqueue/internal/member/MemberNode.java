@@ -109,7 +109,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
-    protected void onClosing() {
+    public void announceClosing() {
         replica.announceClosing();
     }
 

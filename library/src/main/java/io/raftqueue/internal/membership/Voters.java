@@ -96,6 +96,9 @@ public final class Voters {
         if (members == null) {
             return;
         }
+        if (isEnabled()) {
+            consensus.forgetSilentLeader(now);
+        }
         reports.tick(members, now);
         LeaderReport report = pending;
         if (report != null && report.index() <= consensus.commitIndex()) {

@@ -12,6 +12,8 @@
  * <li>{@code Discovery}: how a new node bootstraps or finds a cluster.
  * <li>{@code MembershipRequests}: forwards joins and removals to the leader; {@code MembershipChanges}: how the leader
  *     carries them out, one server at a time; {@code CatchUp}: when a learner may vote.
+ * <li>With the {@code voters} option, {@code VoterPolicy}: who should vote; {@code VoterChanges}: how the leader applies
+ *     that; {@code Voters}: where this member stands; {@code VoterReports}: which members have the option, or are closing.
  * <li>{@code PeerHealth}: which members are up and have disk space; {@code Reachability}: which also respond, and may
  *     become leader.
  * <li>{@code MemberReports}: what this node states about itself; {@code MemberLevels}: which format level each member

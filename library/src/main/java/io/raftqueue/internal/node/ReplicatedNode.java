@@ -630,7 +630,7 @@ public abstract class ReplicatedNode implements InternalNode {
         Supplier<RuntimeException> exception = this::closedException;
         try {
             if (graceful) {
-                onClosing();
+                announceClosing();
                 workers.closeAll();
                 progressWriters.flushAll();
             }
@@ -653,9 +653,6 @@ public abstract class ReplicatedNode implements InternalNode {
             lifecycle.finishClose();
         }
     }
-
-    /** Called when a graceful shutdown begins, before the workers drain. It must not block. */
-    protected void onClosing() {}
 
     private ClosedException closedException() {
         return new ClosedException("node " + id() + " is closed");

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.queue;
 
-import java.util.Comparator;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
@@ -18,6 +17,7 @@ import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -235,7 +235,7 @@ public final class QueueState {
                 .sorted(Comparator.comparingLong(session -> session.getValue().closedAt()))
                 .map(Map.Entry::getKey)
                 .toList();
-        closed.subList(0, Math.max(0, closed.size() - Session.MAX_CLOSED)).forEach(sessions::remove);
+        closed.subList(0, Math.max(0, closed.size() - Session.MAX_CLOSED)).forEach(node -> sessions.remove(node));
     }
 
     /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */

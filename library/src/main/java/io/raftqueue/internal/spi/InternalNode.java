@@ -88,6 +88,12 @@ public interface InternalNode extends RaftNode {
      */
     default void limitStay(Duration time) {}
 
+    /**
+     * Announces that {@link #close()} will follow, so that a standby takes this member's vote while its last work drains. It
+     * cannot be undone, and does nothing without the {@code voters} option. Never blocks.
+     */
+    default void announceClosing() {}
+
     // Local state. These methods never block.
 
     /**

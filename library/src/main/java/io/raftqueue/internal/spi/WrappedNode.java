@@ -92,6 +92,13 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public void announceClosing() {
+        if (inner != null) {
+            inner.announceClosing();
+        }
+    }
+
+    @Override
     public void limitStay(Duration time) {
         if (inner != null) {
             inner.limitStay(time);

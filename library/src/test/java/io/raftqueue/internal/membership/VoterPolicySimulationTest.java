@@ -69,6 +69,7 @@ class VoterPolicySimulationTest {
     }
 
     @Test
+    @Tag("heavy")
     void randomFaultsNeverShrinkTheClusterAndItAlwaysRecovers() {
         Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
         for (int seed = 0; seed < SEEDS; seed++) {

@@ -137,7 +137,10 @@ class VotersClusterTest {
         try (var log = new LoggedLines(ClusterEventLog.class)) {
             IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses, clock)));
             MemberNode standby = running.get(3);
-            runUntil(clock, running, () -> running.stream().allMatch(node -> node.status().ready()));
+            runUntil(
+                    clock,
+                    running,
+                    () -> running.stream().allMatch(node -> node.status().ready()));
             CompletableFuture<?> first = orders(standby).sendAsync("first");
             runUntil(clock, running, first::isDone);
 
@@ -150,8 +153,9 @@ class VotersClusterTest {
             assertThat(List.of(first.join(), second.join())).hasToString("[1, 2]");
             assertThat(voters(standby)).containsExactly("node02", "node03", "node04");
             assertThat(log.drain())
-                    .contains("INFO node04 sees a change of the members: node01 was demoted, because it has not responded"
-                            + " for a minute");
+                    .contains(
+                            "INFO node04 sees a change of the members: node01 was demoted, because it has not responded"
+                                    + " for a minute");
         } finally {
             running.forEach(MemberNode::crash);
         }
@@ -164,8 +168,19 @@ class VotersClusterTest {
                 .toList());
         return MemberNode.start(
                 new NodeOptions(
-                        id, directory.resolve(id), list, addresses.get(node), null, "", TIMEOUT, 1 << 20, 16 << 20, 0,
-                        false, false, List.of()),
+                        id,
+                        directory.resolve(id),
+                        list,
+                        addresses.get(node),
+                        null,
+                        "",
+                        TIMEOUT,
+                        1 << 20,
+                        16 << 20,
+                        0,
+                        false,
+                        false,
+                        List.of()),
                 new TransportChoice(TestTransport.SELECTED, null),
                 new Timing(clock, Timing.DEFAULT.electionTimeout()),
                 HeapBudget.ofThisProcess(),
@@ -174,11 +189,15 @@ class VotersClusterTest {
 
     /** Advances the clock in steps, after each of which every Raft thread has run, so that none appears to stall. */
     private static void runUntil(ManualClock clock, List<MemberNode> nodes, BooleanSupplier condition) {
-        await().atMost(TIMEOUT.multipliedBy(2)).pollInSameThread().pollInterval(Duration.ofMillis(2)).until(() -> {
-            if (nodes.stream().allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 200)) {
-                clock.advance(Duration.ofMillis(100));
-            }
-            return condition.getAsBoolean();
-        });
+        await().atMost(TIMEOUT.multipliedBy(2))
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(2))
+                .until(() -> {
+                    if (nodes.stream()
+                            .allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 200)) {
+                        clock.advance(Duration.ofMillis(100));
+                    }
+                    return condition.getAsBoolean();
+                });
     }
 }

@@ -30,7 +30,7 @@ public interface Replica extends QueueBackend, ClusterMember {
     /** Sets the source of what this replica tells closing members about the node's workers. It must not block. */
     default void reportWorkers(Supplier<WorkerActivity> activity) {}
 
-    /** Lets the handover of this member's vote begin while its workers still drain. Never blocks. */
+    /** See {@link io.raftqueue.internal.spi.InternalNode#announceClosing}. */
     default void announceClosing() {}
 
     /** See {@link io.raftqueue.internal.spi.InternalNode#limitStay}. */

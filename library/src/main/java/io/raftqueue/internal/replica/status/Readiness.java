@@ -114,8 +114,7 @@ final class Readiness {
             return new NotReady(
                     ErrorCode.NO_LEADER,
                     "no contact with the leader for "
-                            + TimeText.rounded(f.leadership().leaderSilentMillis())
-                            + (f.cluster().mayStandBy() ? silentVoters(f) : ""));
+                            + TimeText.rounded(f.leadership().leaderSilentMillis()));
         }
         if (f.disks().full()) {
             return new NotReady(
