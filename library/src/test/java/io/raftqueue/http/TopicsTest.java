@@ -320,8 +320,10 @@ class TopicsTest {
                     .satisfiesExactly(
                             line -> assertThat(line).contains("service", "Subscribe " + name + " " + billing),
                             line -> assertThat(line).contains("service", "Unsubscribe " + name + " " + billing),
-                            line -> assertThat(line).contains("service", "PUT " + one),
-                            line -> assertThat(line).contains("service", "DELETE " + one));
+                            line -> assertThat(line)
+                                    .contains("service")
+                                    .endsWith("PUT " + one + " " + Subscription.of(billing)),
+                            line -> assertThat(line).contains("service").endsWith("DELETE " + one));
 
             assertThatThrownBy(local(sender, name)::subscriptions).isInstanceOf(NotAllowedException.class);
             for (String token : lacking) {

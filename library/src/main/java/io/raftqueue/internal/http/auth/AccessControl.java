@@ -114,11 +114,12 @@ public final class AccessControl {
                 : token == null
                         ? "the Authorization header is neither Bearer, nor Basic with a token as password"
                         : "this token is not in the access file of this node";
+        boolean unenforced = prefers();
         call.principal(new Principal(
                 client,
-                prefers(),
+                unenforced,
                 authError,
-                prefers() ? countTokenlessOnce() : () -> {},
+                unenforced ? countTokenlessOnce() : () -> {},
                 (role, queue) -> auditMissingRole(call, role, queue)));
         if (client != null) {
             authenticated.put(call, list); // last, because from here on refresh() may replace the principal
@@ -264,7 +265,7 @@ public final class AccessControl {
         });
     }
 
-    private static void recheck(AuthContext call, AccessList now) {
+    private void recheck(AuthContext call, AccessList now) {
         Client before = call.principal().client();
         call.principal(call.principal()
                 .withClient(
@@ -273,7 +274,7 @@ public final class AccessControl {
         try {
             call.principal().check(call.permission(), call.uri());
         } catch (Problem.Rejection rejection) {
-            call.revoke(rejection);
+            call.revoke(audited(rejection, call));
         }
     }
 

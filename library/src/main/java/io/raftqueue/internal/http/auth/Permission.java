@@ -58,6 +58,11 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue, b
         return new Permission(role, scope, queue, true, audited);
     }
 
+    /** Returns a copy for a route whose released audit line has another format, so that its handler writes that line. */
+    public Permission auditedByHandler() {
+        return new Permission(role, scope, queue, hasPayload, false);
+    }
+
     boolean requiresToken() {
         return role != null || scope == Scope.ANY_CLIENT;
     }

@@ -98,7 +98,7 @@ public record Principal(
         }
     }
 
-    /** Rejects the request with 401 or 403 if the caller may not make it. */
+    /** Rejects the request with 401 or 403 if the caller may not make it. {@link AccessControl} audits that rejection. */
     public void check(Permission permission, Uri uri) {
         ClientRole role = permission.role();
         if (!permission.requiresToken() || unrestricted) {
@@ -115,8 +115,8 @@ public record Principal(
         }
         switch (permission.scope()) {
             case ANY_CLIENT -> {}
-            case QUEUE_IN_PATH -> check(role, uri.path().get(1));
-            case NAMED_QUEUE -> check(role, permission.queue());
+            case QUEUE_IN_PATH -> require(role, uri.path().get(1));
+            case NAMED_QUEUE -> require(role, permission.queue());
             case ANY_QUEUE -> {
                 if (!client.maySomewhere(role)) {
                     throw forbidden(role, null, "some queue");
@@ -127,6 +127,12 @@ public record Principal(
                     throw forbidden(role, null, "all queues");
                 }
             }
+        }
+    }
+
+    private void require(ClientRole role, String queue) {
+        if (!may(role, queue)) {
+            throw forbidden(role, queue);
         }
     }
 

@@ -17,7 +17,7 @@ public record RestApi(InternalNode node) implements Protocol {
         new AdminRoutes(node, server.inFlight(), server.accessControl(), reports).addTo(routes);
         var queues = new QueueRoutes(node, server.blocking(), reports);
         queues.addTo(routes);
-        new SubscriptionRoutes(node, queues).addTo(routes);
+        new SubscriptionRoutes(node, queues, server.accessControl()).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
         ClientEndpoint clients = server.accessControl().hasAccessFile() ? node.clientService() : null;
         if (clients != null) {

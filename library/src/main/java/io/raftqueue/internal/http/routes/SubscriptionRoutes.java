@@ -8,6 +8,7 @@ import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
@@ -20,9 +21,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes for the subscriptions of a topic. */
-record SubscriptionRoutes(InternalNode node, QueueRoutes queues) {
+record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl accessControl) {
     void addTo(RestRoutes routes) {
-        Permission subscribe = Permission.onQueueInPath(Operation.SUBSCRIBE);
+        Permission subscribe = Permission.onQueueInPath(Operation.SUBSCRIBE).auditedByHandler();
         routes.read("/queues/{}/subscriptions", Permission.onQueueInPath(Operation.BROWSE), this::list);
         routes.read("/queues/{}/subscriptions/{}", Permission.onQueueInPath(Operation.BROWSE), this::show);
         routes.on("PUT", "/queues/{}/subscriptions/{}", subscribe, this::put);
@@ -71,6 +72,7 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues) {
         } catch (IOException e) {
             throw malformed("{\"filter\":{\"type\":[\"paid\",\"refunded\"]},\"dropWhenFull\":true}", e);
         }
+        String action = call.summary() + " " + subscription;
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
             List<SubscriptionStatus> before = topic.subscriptions();
             boolean exists =
@@ -78,6 +80,7 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues) {
             topic.addSubscription(subscription);
             node.subscriptionWarnings(topic.name(), before, List.of(subscription))
                     .forEach(call::warn);
+            accessControl.auditAction(call, action);
             return Response.empty(exists ? 204 : 201);
         });
     }
@@ -88,10 +91,12 @@ record SubscriptionRoutes(InternalNode node, QueueRoutes queues) {
         Unsupported.rejectConditions(call);
         String subscriber = subscriber(call);
         authorize(call, Operation.SUBSCRIBE, subscriber);
+        String action = call.summary();
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
             if (!topic.removeSubscription(subscriber)) {
                 throw noSuchSubscription(topic.name(), subscriber);
             }
+            accessControl.auditAction(call, action);
             return Response.empty(204);
         });
     }
