@@ -84,6 +84,7 @@
                 <include>io/raftqueue/pages/**</include>
                 <include>io/raftqueue/http/RawHttp*</include>
                 <include>io/raftqueue/http/Https.class</include>
+                <include>io/raftqueue/internal/log/disk/SmallDisk*</include>
                 <include>io/raftqueue/internal/replica/LoggedLines.class</include>
                 <include>io/raftqueue/released/PublicApi*</include>
                 <include>io/raftqueue/released/RecordedResponses*</include>

@@ -60,7 +60,33 @@ class CapacityIT {
     @Tag("gate")
     void deadLettersAndResultsFillTheDisk() throws Exception {
         assertKeepsInvariantsAtLimit(
-                "DISK_MB=150 MAX_MB=400 MESSAGE_BYTES=200000 BATCH=1 CONSUMED=100 REJECTS=5 STORES_RESULTS=1 REPORTS_PROGRESS=1");
+                "DISK_MB=200 MAX_MB=400 MESSAGE_BYTES=200000 BATCH=1 CONSUMED=100 REJECTS=5 STORES_RESULTS=1 REPORTS_PROGRESS=1");
+    }
+
+    @Test
+    @Tag("slow")
+    void aFullDiskIsDrainedUnevenly() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "DISK_MB=400 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=2000 BATCH=100 MAX_COPIES=300000 UNEVEN_DRAIN=90");
+    }
+
+    @Test
+    @Tag("slow")
+    void aPurgeFreesAFullDisk() throws Exception {
+        assertKeepsInvariantsAtLimit("DISK_MB=300 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=300000 BATCH=1 PURGED=80");
+    }
+
+    @Test
+    @Tag("slow")
+    void aDeadLetterQueueFillsTheDiskAndIsRedriven() throws Exception {
+        assertKeepsInvariantsAtLimit(
+                "DISK_MB=250 MAX_MB=600 QUEUES=2 MESSAGE_BYTES=100000 BATCH=4 CONSUMED=100 REJECTS=1 DEAD_LETTER_QUEUE=2");
+    }
+
+    @Test
+    @Tag("slow")
+    void keysFillTheSmallHeapOfAnEmbeddedNode() throws Exception {
+        assertKeepsInvariantsAtLimit("MAX_HEAP_MB=16 KEYED=1 BATCH=100");
     }
 
     @Test
@@ -179,7 +205,7 @@ class CapacityIT {
     @Tag("slow")
     void theResultsOfManySubscribersFillTheDisk() throws Exception {
         assertKeepsInvariants(
-                "HEAP_MB=256 DISK_MB=178 MAX_MB=400 SUBSCRIBERS=66 MESSAGE_BYTES=846156 HEADER_BYTES=34204 CONSUMED=96 STORES_RESULTS=6 HANGS=3");
+                "HEAP_MB=256 DISK_MB=230 MAX_MB=400 SUBSCRIBERS=66 MESSAGE_BYTES=846156 HEADER_BYTES=34204 CONSUMED=96 STORES_RESULTS=6 HANGS=3");
     }
 
     /** Plain sends are not refused, so their exact sizes have to yield. */

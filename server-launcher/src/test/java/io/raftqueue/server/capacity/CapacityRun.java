@@ -151,7 +151,7 @@ final class CapacityRun {
 
     private void drain() throws IOException {
         neighbors.check("after the restart", cluster.wire, producer.messagesPerTenant());
-        var drain = new Drain(client, ledger);
+        var drain = new Drain(shape, client, ledger);
         if ((shape.has(Size.TENANTS) || shape.get(MessageOption.NAMED) == 1) && !shape.has(WorkerBehavior.FORWARDS)) {
             violations.check(
                     Invariant.SURVIVAL,

@@ -4,9 +4,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tls;
+import io.raftqueue.internal.log.disk.SmallDisk;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.capacity.probe.Probe;
 import io.raftqueue.server.secrets.Trust;
+import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -27,6 +29,7 @@ final class Cluster implements AutoCloseable {
 
     final List<Server> servers = new ArrayList<>();
     final Wire wire;
+    private final List<SmallDisk> disks = new ArrayList<>();
     private final Shape shape;
     private final Path trusted;
     private final Thread onExit = new Thread(() -> servers.forEach(Server::close));
@@ -38,7 +41,7 @@ final class Cluster implements AutoCloseable {
         trusted = Files.writeString(home.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         for (int i = 1; i <= shape.get(Setup.NODES); i++) {
             int heap = i == shape.get(Setup.NODES) ? shape.get(Setup.HEAP_MB) : LARGE_HEAP_MB;
-            var server = new Server("node0" + i, home, agent, heap, shape.has(Setup.G1));
+            var server = new Server("node0" + i, home, dataDirectory(home.resolve("node0" + i)), agent, heap, shape);
             authority.member(server.id).writeTo(home.resolve(server.id + ".pem"));
             servers.add(server);
         }
@@ -46,6 +49,19 @@ final class Cluster implements AutoCloseable {
                 first().httpPort,
                 shape.has(Setup.TLS) ? Trust.contextFor(trusted).getSocketFactory() : null);
         Runtime.getRuntime().addShutdownHook(onExit);
+    }
+
+    private Path dataDirectory(Path path) {
+        if (!shape.has(Setup.DISK_MB)) {
+            return path;
+        }
+        try {
+            SmallDisk disk = SmallDisk.mount(SmallDisk.Kind.TMPFS, path, shape.get(Setup.DISK_MB));
+            disks.add(disk);
+            return disk.mountPoint().resolve("data");
+        } catch (IOException e) {
+            return Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
+        }
     }
 
     private static Path writeAgent(Path jar) throws IOException {
@@ -80,9 +96,6 @@ final class Cluster implements AutoCloseable {
         }
         for (Server server : servers) {
             server.awaitRole();
-            if (shape.has(Setup.DISK_MB)) {
-                server.ask(Probe.Action.LIMIT_DISK, (long) shape.get(Setup.DISK_MB) << 20);
-            }
         }
         await("all nodes vote")
                 .atMost(NodeProcess.TIMEOUT)
@@ -117,8 +130,11 @@ final class Cluster implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         servers.forEach(Server::close);
         Runtime.getRuntime().removeShutdownHook(onExit);
+        for (SmallDisk disk : disks) {
+            disk.close();
+        }
     }
 }

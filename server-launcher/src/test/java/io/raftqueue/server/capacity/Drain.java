@@ -8,12 +8,14 @@ import io.raftqueue.Message;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RedriveOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /** Empties the queues of a workload. None of its calls may be refused, however full the node is. */
-record Drain(RaftQueueClient client, Ledger ledger) {
+record Drain(Shape shape, RaftQueueClient client, Ledger ledger) {
     static final int MAX_FETCH = 1_000;
 
     static List<Message<byte[]>> take(RaftQueue<byte[]> queue, int max, Ledger ledger) {
@@ -33,18 +35,44 @@ record Drain(RaftQueueClient client, Ledger ledger) {
 
     /** All delays and leases must have ended. */
     void run() {
+        if (shape.has(Setup.UNEVEN_DRAIN)) {
+            Parallel.forEach(withMessages(), this::takePart);
+        }
         await("empty queues")
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(4))
                 .until(() -> {
-                    List<QueueStats> left = client.queues().stream()
-                            .filter(queue -> queue.name().startsWith(Topology.PREFIX) && messages(queue) > 0)
-                            .toList();
+                    List<QueueStats> left = withMessages();
                     Parallel.forEach(left, this::empty);
                     return left.isEmpty();
                 });
         ledger.assertAllArrived();
+    }
+
+    private List<QueueStats> withMessages() {
+        return client.queues().stream()
+                .filter(queue -> queue.name().startsWith(Topology.PREFIX) && messages(queue) > 0)
+                .toList();
+    }
+
+    /** Every second queue loses its part, so the files that they share remain partly needed. */
+    private void takePart(QueueStats stats) {
+        if (percentile(stats) % 2 == 0 && !isDeadLetterQueue(stats)) {
+            takeUpTo(stats.depth() * shape.get(Setup.UNEVEN_DRAIN) / 100, open(stats));
+        }
+    }
+
+    private static int percentile(QueueStats stats) {
+        return new SplittableRandom(stats.name().hashCode()).nextInt(100);
+    }
+
+    private static boolean isDeadLetterQueue(QueueStats stats) {
+        return stats.name().equals(Topology.DEAD_LETTER_QUEUE);
+    }
+
+    private RaftQueue<byte[]> open(QueueStats stats) {
+        return client.queue(stats.name(), PayloadCodec.bytes());
     }
 
     private static long messages(QueueStats queue) {
@@ -52,12 +80,25 @@ record Drain(RaftQueueClient client, Ledger ledger) {
     }
 
     private void empty(QueueStats stats) {
-        RaftQueue<byte[]> queue = client.queue(stats.name(), PayloadCodec.bytes());
+        RaftQueue<byte[]> queue = open(stats);
+        if (isDeadLetterQueue(stats)) {
+            client.queues().stream()
+                    .filter(origin -> stats.name().equals(origin.settings().deadLetterQueue()))
+                    .forEach(origin -> open(origin).deadLetters().redrive(RedriveOptions.all()));
+            return;
+        }
+        if (percentile(stats) < shape.get(Setup.PURGED)) {
+            ledger.purged(stats.name(), queue.purge());
+        }
         for (long dead = stats.dead(); dead > 0; dead -= MAX_FETCH) {
             queue.deadLetters().requeueFirst(MAX_FETCH);
         }
-        for (long left = messages(stats); left > 0; ) {
-            int got = take(queue, MAX_FETCH, ledger).size();
+        takeUpTo(messages(stats), queue);
+    }
+
+    private void takeUpTo(long count, RaftQueue<byte[]> queue) {
+        for (long left = count; left > 0; ) {
+            int got = take(queue, (int) Math.min(left, MAX_FETCH), ledger).size();
             left = got == 0 ? 0 : left - got;
         }
     }

@@ -19,6 +19,7 @@ final class Ledger {
     }
 
     private final Map<String, Balance> balances = new HashMap<>();
+    private final Map<String, Long> purged = new HashMap<>();
     private long stored;
     private long sideBytes;
 
@@ -43,6 +44,17 @@ final class Ledger {
         stored++;
     }
 
+    /** Which messages a purge has removed is unknown, so from now on only their number counts in this queue. */
+    synchronized void purged(String queue, long messages) {
+        purged.merge(queue, messages, Long::sum);
+        stored -= messages;
+    }
+
+    /** A purge also removes messages that may vanish, which are not in the balance. */
+    private boolean isSettled(String queue, Balance balance) {
+        return purged.containsKey(queue) ? balance.messages() <= purged.get(queue) : balance.equals(new Balance(0, 0));
+    }
+
     private synchronized void book(String queue, byte[] payload, int sign) {
         long serial = ByteBuffer.wrap(payload).getLong();
         stored += sign;
@@ -64,7 +76,7 @@ final class Ledger {
 
     synchronized void assertAllArrived() {
         assertThat(balances.entrySet().stream()
-                        .filter(queue -> !queue.getValue().equals(new Balance(0, 0)))
+                        .filter(queue -> !isSettled(queue.getKey(), queue.getValue()))
                         .limit(5))
                 .as("the first queues with missing or surplus messages")
                 .isEmpty();

@@ -34,15 +34,17 @@ final class RandomShapes {
         values.put(Setup.STRICT_QUEUES, oneIn(4) ? 1 : 0);
         drawMessages();
         drawConnections();
+        drawDrain();
 
         switch (random.nextInt(6)) {
             case 0, 1, 2 -> aimAtHeap();
             case 3 -> aimAtDisk();
+            case 4 -> embedWithSmallHeap();
             default -> {}
         }
         boundWork();
-        // The other widths pass too many bytes to encrypt them.
-        Width width = shape.has(Setup.TLS) ? Width.WIDE_WORKERS : anyOf(Width.values());
+        // The other widths pass too many bytes to encrypt them, and have too many queues for a small maxHeapBytes.
+        Width width = shape.has(Setup.TLS) || shape.has(Setup.MAX_HEAP_MB) ? Width.WIDE_WORKERS : anyOf(Width.values());
         values.put(width, between(width.limit / 4, width.limit));
         // The healthy queue must remain smaller than those that it is compared with.
         values.put(Setup.HEALTHY_KEYS, between(1, 1 + 1_000 / shape.get(Size.QUEUES)));
@@ -75,6 +77,19 @@ final class RandomShapes {
                     ? between(kind.affordable() / 2, kind.affordable())
                     : oneIn(3) ? between(1, kind.affordable()) : 0;
             values.put(kind, shape.has(Setup.TLS) ? count / TLS_COST : count);
+        }
+    }
+
+    private void drawDrain() {
+        values.put(Setup.DEAD_LETTER_QUEUE, oneIn(3) ? between(1, 20) : 0);
+        values.put(Setup.PURGED, oneIn(3) ? between(10, 100) : 0);
+        values.put(Setup.UNEVEN_DRAIN, oneIn(2) ? between(50, 99) : 0);
+    }
+
+    private void embedWithSmallHeap() {
+        if (shape.get(Setup.NODES) == 1) {
+            values.putAll(Map.of(Setup.MAX_HEAP_MB, between(16, 48), Setup.TLS, 0));
+            Stream.of(ConnectionKind.values()).forEach(values::remove); // the application has no SQS port
         }
     }
 
@@ -120,7 +135,7 @@ final class RandomShapes {
     }
 
     private void aimAtDisk() {
-        values.putAll(Map.of(Setup.DISK_MB, between(120, 200), Setup.TLS, 0, Setup.MAX_MB, 400, Size.BUSY_FACTOR, 0));
+        values.putAll(Map.of(Setup.DISK_MB, between(200, 300), Setup.TLS, 0, Setup.MAX_MB, 400, Size.BUSY_FACTOR, 0));
         values.put(Size.MESSAGE_BYTES, between(16_000, Size.MESSAGE_BYTES.limit));
     }
 

@@ -6,10 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.Processes;
+import io.raftqueue.server.capacity.probe.Application;
 import io.raftqueue.server.capacity.probe.Probe;
-import io.raftqueue.server.capacity.probe.SmallDisk;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -28,33 +29,38 @@ final class Server implements AutoCloseable {
     private final int raftPort = FreePorts.one();
     private final int probePort = FreePorts.one();
     private final Path home;
+    private final Path data;
+    private final long maxHeapBytes;
     private final Launch launch;
     private NodeProcess process;
     private long occupiedBytes;
     private Duration cpu = Duration.ZERO;
 
-    Server(String id, Path home, Path agent, int heapMegabytes, boolean g1) {
+    Server(String id, Path home, Path data, Path agent, int heapMegabytes, Shape shape) {
         this.id = id;
         this.home = home;
-        String jar = System.getProperty("capacity.jar");
-        launch = (jar == null
-                        ? Launch.plain()
-                        : Launch.plain().running(Path.of(jar).toAbsolutePath()))
+        this.data = data;
+        maxHeapBytes = (long) shape.get(Setup.MAX_HEAP_MB) << 20;
+        Path jar = Path.of(System.getProperty("capacity.jar", System.getProperty("queue.jar")))
+                .toAbsolutePath();
+        launch = (maxHeapBytes == 0
+                        ? Launch.plain().running(jar)
+                        : Launch.plain().running(Application.class, jar))
                 .withJvmFlags(List.of(
                         "-javaagent:" + agent + "=" + probePort,
                         "-Xms" + heapMegabytes + "m",
                         "-Xmx" + heapMegabytes + "m",
-                        g1 ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
+                        shape.has(Setup.G1) ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
                         "-XX:MarkSweepDeadRatio=0", // otherwise a full collection leaves some garbage in place
                         "-XX:+ExitOnOutOfMemoryError"));
     }
 
     void start(String flags) {
-        process = NodeProcess.start(
-                home,
-                "-id=%s -dir=%s -raddr=localhost:%d -haddr=localhost:%d %s"
-                        .formatted(id, id, raftPort, httpPort, flags),
-                launch);
+        String arguments = maxHeapBytes == 0
+                ? "-id=%s -dir=%s -raddr=localhost:%d -haddr=localhost:%d %s"
+                        .formatted(id, data, raftPort, httpPort, flags)
+                : "%s %s localhost:%d localhost:%d %d".formatted(id, data, raftPort, httpPort, maxHeapBytes);
+        process = NodeProcess.start(home, arguments, launch);
     }
 
     void awaitRole() throws IOException {
@@ -109,11 +115,19 @@ final class Server implements AutoCloseable {
     }
 
     long directoryBytes() {
-        return SmallDisk.sizeOf(home.resolve(id).toFile());
+        return sizeOf(data.toFile());
+    }
+
+    /** Files may be deleted meanwhile. */
+    private static long sizeOf(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(Server::sizeOf).sum();
     }
 
     void wipe() throws IOException {
-        Processes.delete(home.resolve(id));
+        Processes.delete(data);
     }
 
     /** The JVM does not exit when it runs out of direct memory, so the output counts too. */

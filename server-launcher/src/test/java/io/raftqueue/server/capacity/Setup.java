@@ -8,13 +8,21 @@ enum Setup implements Dimension {
     HEAP_MB(128),
     /** The percentage of that heap that is in use before the first message: see {@link Ballast}. */
     BALLAST(0),
-    /** The size of each data directory at the disk watermark, or 0 for the real disk. */
+    /** The {@code maxHeapBytes} of a single node that an application embeds, or 0 for the server. */
+    MAX_HEAP_MB(0),
+    /** The size of each node's own file system, which needs root; or 0 for the machine's disk. */
     DISK_MB(0),
     /** Whether the servers use G1. In a small container, the JVM chooses the serial collector. */
     G1(0),
     TLS(0),
     /** Whether the queues have {@code maxBytes}, for which they record exact sizes, and {@code keepExpired}. */
     STRICT_QUEUES(0),
+    /** The number of queues whose dead letters move to one dead-letter queue, from which the drain redrives them. */
+    DEAD_LETTER_QUEUE(0),
+    /** The percentage of the queues that the drain purges. */
+    PURGED(0),
+    /** The percentage of each queue that is drained before the others, which leaves every file partly needed; or 0. */
+    UNEVEN_DRAIN(0),
     /** Whether the connections arrive before most of the messages, instead of after them. */
     CROWD_FIRST(0),
     /** The percentage of the messages that workers get while the queues fill. The others stay behind. */

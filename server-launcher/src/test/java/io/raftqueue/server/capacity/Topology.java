@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 final class Topology {
     static final String PREFIX = "load-";
     static final String BUSY_QUEUE = PREFIX + "busy";
+    static final String DEAD_LETTER_QUEUE = PREFIX + "dead";
     static final String TYPE = "type";
 
     /**
@@ -51,6 +52,9 @@ final class Topology {
         var topology = new Topology(shape, client);
         var created = new ConcurrentSkipListMap<Integer, Target>();
 
+        if (shape.has(Setup.DEAD_LETTER_QUEUE)) {
+            client.queue(DEAD_LETTER_QUEUE, PayloadCodec.bytes()).changeSettings(Map.of("lease", "1h"));
+        }
         created.put(0, topology.createTarget(0));
         onFirst.accept(created.get(0));
         Parallel.forEach(IntStream.range(1, targets(shape)).boxed().toList(), n -> {
@@ -66,7 +70,7 @@ final class Topology {
     private Target createTarget(int n) {
         String name = shape.name(PREFIX, n);
         if (!shape.has(Size.SUBSCRIBERS)) {
-            configure(name);
+            configure(name, n);
             return new Target(name, List.of(List.of(name)));
         }
         List<List<String>> receivers = Stream.<List<String>>generate(ArrayList::new)
@@ -75,7 +79,7 @@ final class Topology {
         var subscriptions = new ArrayList<Subscription>();
         for (int s = 0; s < shape.get(Size.SUBSCRIBERS); s++) {
             String subscriber = shape.name(PREFIX + n + "-", s);
-            configure(subscriber);
+            configure(subscriber, n * shape.get(Size.SUBSCRIBERS) + s);
             receivers.get(s % receivers.size()).add(subscriber);
             subscriptions.add(subscription(subscriber, s % receivers.size()));
         }
@@ -91,7 +95,7 @@ final class Topology {
         return types(shape) == 1 && unused.length == 0 ? all : all.where(TYPE, Integer.toString(type), unused);
     }
 
-    private void configure(String queue) {
+    private void configure(String queue, int number) {
         client.queue(queue, PayloadCodec.bytes())
                 .changeSettings(Map.of(
                         "lease",
@@ -100,6 +104,8 @@ final class Topology {
                         shape.has(Setup.STRICT_QUEUES) ? "100000000000" : "0",
                         "keepExpired",
                         Boolean.toString(shape.has(Setup.STRICT_QUEUES)),
+                        "deadLetterQueue",
+                        number < shape.get(Setup.DEAD_LETTER_QUEUE) ? DEAD_LETTER_QUEUE : "",
                         "keepOutcomes",
                         shape.has(WorkerBehavior.STORES_RESULTS) ? "1h" : "0"));
     }

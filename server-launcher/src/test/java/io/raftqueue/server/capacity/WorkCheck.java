@@ -71,7 +71,7 @@ record WorkCheck(Cluster cluster, RaftQueueClient client, Violations violations)
         busy.purge();
         cluster.first().ask(Probe.Action.COMPACT_FULLY);
         work.putAll(count("message in a backup", MESSAGES, cluster.wire::backup));
-        work.putAll(count("taken message", MESSAGES, new Drain(client, ledger)::run));
+        work.putAll(count("taken message", MESSAGES, new Drain(new Shape(Map.of()), client, ledger)::run));
         work.keySet().removeIf(counter -> counter.name().equals("bytes allocated")); // nothing waits here
         Parallel.forEach(
                 client.queues().stream()

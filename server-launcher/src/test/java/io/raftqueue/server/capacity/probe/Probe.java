@@ -14,7 +14,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +50,6 @@ public final class Probe {
         COMPACT,
         /** Like {@link #COMPACT}, but waits until no member needs the log. Otherwise part of the work is done seconds later. */
         COMPACT_FULLY,
-        /** Limits the data directory to this many bytes. */
-        LIMIT_DISK,
         /** Holds this many bytes of the heap. */
         OCCUPY,
         /** On the leader, advances the cluster's clock by this many milliseconds. Returns whether this node leads. */
@@ -63,7 +60,6 @@ public final class Probe {
     private final Replica replica;
     private final SegmentedLog log;
     private final UndertowServer http;
-    private final List<Object> directories;
     private final HeapAccounts accounts;
     private final List<byte[]> planted = new ArrayList<>();
     private final List<byte[]> occupied = new ArrayList<>();
@@ -73,7 +69,6 @@ public final class Probe {
         replica = parts.one(Replica.class);
         log = parts.one(SegmentedLog.class);
         http = parts.one(UndertowServer.class);
-        directories = parts.named("\\.NioDirectory");
         accounts = new HeapAccounts(parts);
     }
 
@@ -112,7 +107,6 @@ public final class Probe {
             case COUNT_REQUESTS -> Map.of("requests", (long) http.inFlightCount(), "connections", chargedConnections());
             case COMPACT -> compact();
             case COMPACT_FULLY -> compactFully();
-            case LIMIT_DISK -> limitDisk(number);
             case OCCUPY -> occupy(number);
             case SKIP_TIME -> skipTime(number);
         };
@@ -209,14 +203,6 @@ public final class Probe {
             log.reclaim();
         }
         return Map.of("snapshot", (long) log.snapshotStateBytes());
-    }
-
-    private Map<String, Long> limitDisk(long bytes) throws ReflectiveOperationException {
-        for (Object directory : directories) {
-            var disk = new SmallDisk((Path) ServerParts.read(directory, "path"), bytes);
-            ServerParts.field(directory.getClass(), "store").set(directory, disk);
-        }
-        return Map.of();
     }
 
     private Map<String, Long> occupy(long bytes) {

@@ -17,9 +17,7 @@ final class ServerParts {
     private final Set<Object> parts = Collections.newSetFromMap(new IdentityHashMap<>());
 
     ServerParts() throws ReflectiveOperationException {
-        var root = (AtomicReference<?>)
-                field(Class.forName("io.raftqueue.server.Shutdown"), "LATEST").get(null);
-        var unvisited = new ArrayDeque<Object>(List.of(root.get()));
+        var unvisited = new ArrayDeque<Object>(List.of(root()));
         while (!unvisited.isEmpty()) {
             Object part = unvisited.remove();
             for (Class<?> type = part.getClass(); isOurs(type); type = type.getSuperclass()) {
@@ -32,6 +30,16 @@ final class ServerParts {
                 }
             }
         }
+    }
+
+    private static Object root() throws ReflectiveOperationException {
+        Object application = Application.running;
+        if (application != null) {
+            return application;
+        }
+        return ((AtomicReference<?>) field(Class.forName("io.raftqueue.server.Shutdown"), "LATEST")
+                        .get(null))
+                .get();
     }
 
     private static boolean isOurs(Class<?> type) {
