@@ -11,15 +11,22 @@ public final class SmallJvm {
 
     /** @param log receives stdout and stderr */
     public static Process start(Class<?> main, Path log, String... arguments) throws IOException {
+        return start(List.of(), main, log, List.of(arguments));
+    }
+
+    /** Like {@link #start(Class, Path, String...)}, with further options for the JVM. */
+    public static Process start(List<String> options, Class<?> main, Path log, List<String> arguments)
+            throws IOException {
         var command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
                 "-cp",
-                System.getProperty("java.class.path"),
-                main.getName()));
-        command.addAll(List.of(arguments));
+                System.getProperty("java.class.path")));
+        command.addAll(options);
+        command.add(main.getName());
+        command.addAll(arguments);
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())

@@ -3,6 +3,7 @@ package io.raftqueue.spring.lifecycle;
 import io.raftqueue.spring.lifecycle.Journal.Line;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -43,6 +44,7 @@ final class Invariants {
     private long confirmedQuickJobs;
     private int resumptions;
     private long slowestResumptionMillis;
+    private Duration slowestReplacement = Duration.ZERO;
 
     private final class Message {
         final String payload;
@@ -211,9 +213,23 @@ final class Invariants {
         return Duration.ofMillis(slowestResumptionMillis);
     }
 
+    void onVoterReplaced(Duration duration) {
+        slowestReplacement = Collections.max(List.of(slowestReplacement, duration));
+    }
+
+    /** Returns the longest time from the loss of a voter's machine until a standby voted. */
+    Duration slowestReplacement() {
+        return slowestReplacement;
+    }
+
     @Override
     public String toString() {
-        return "%d messages, %d kills, %d resumptions of the long job within %d ms"
-                .formatted(messages.size(), killed.size(), resumptions, slowestResumptionMillis);
+        return "%d messages, %d kills, %d resumptions of the long job within %d ms, lost voters replaced within %d s"
+                .formatted(
+                        messages.size(),
+                        killed.size(),
+                        resumptions,
+                        slowestResumptionMillis,
+                        slowestReplacement.toSeconds());
     }
 }

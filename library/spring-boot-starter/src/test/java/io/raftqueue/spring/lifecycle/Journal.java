@@ -9,7 +9,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The file to which all processes of a run append. Each line is one write, so the order of the lines is their order in time,
@@ -58,6 +61,7 @@ final class Journal {
 
     private final Path file;
     private final List<Line> lines = new ArrayList<>();
+    private final Map<List<Object>, String> latest = new HashMap<>();
     private long position;
 
     Journal(Path file) {
@@ -75,6 +79,19 @@ final class Journal {
         }
     }
 
+    private void add(Line line) {
+        lines.add(line);
+        if (line.kind() == Kind.READY || line.kind() == Kind.STATUS) {
+            latest.put(List.of(line.process(), line.kind(), line.subject()), line.value());
+        }
+    }
+
+    /** Returns the value of a process's last {@code READY} or {@code STATUS} line that was read, or null. */
+    @Nullable
+    String latest(String process, Kind kind, String subject) {
+        return latest.get(List.of(process, kind, subject));
+    }
+
     /** Returns all complete lines. Not thread-safe. */
     List<Line> read() {
         try (var in = new RandomAccessFile(file.toFile(), "r")) {
@@ -85,7 +102,7 @@ final class Journal {
             while (end > 0 && added[end - 1] != '\n') {
                 end--;
             }
-            new String(added, 0, end, UTF_8).lines().map(Line::parse).forEach(lines::add);
+            new String(added, 0, end, UTF_8).lines().map(Line::parse).forEach(this::add);
             position += end;
             return Collections.unmodifiableList(lines);
         } catch (IOException e) {

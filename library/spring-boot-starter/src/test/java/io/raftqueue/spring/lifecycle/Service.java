@@ -48,12 +48,14 @@ class Service {
     private final String process;
     private final Path directory;
     private final Failure failure;
+    private final boolean keepsArchive;
     private final Journal journal;
 
     Service(Environment properties) {
         process = properties.getRequiredProperty("process");
         directory = Path.of(properties.getRequiredProperty("run"));
-        failure = properties.getRequiredProperty("failure", Failure.class);
+        failure = properties.getProperty("failure", Failure.class, Failure.NONE);
+        keepsArchive = properties.getRequiredProperty("archive", Boolean.class);
         journal = new Journal(directory.resolve(JOURNAL));
     }
 
@@ -73,6 +75,10 @@ class Service {
 
     String process() {
         return process;
+    }
+
+    boolean keepsArchive() {
+        return keepsArchive;
     }
 
     boolean isFinishing() {

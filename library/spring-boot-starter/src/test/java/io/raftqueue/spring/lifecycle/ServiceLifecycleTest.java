@@ -2,7 +2,7 @@ package io.raftqueue.spring.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.spring.lifecycle.Platform.Instance;
+import io.raftqueue.simulation.Prerequisites;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,18 +22,13 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A service that embeds a cluster lives through deployments and faults without an operator. */
-@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs SIGTERM")
 class ServiceLifecycleTest {
-    /** Longer than any wait of the test, so no job may depend on its expiry. */
-    private static final Duration LONG_LEASE = Duration.ofMinutes(5);
-
-    /** For runs with kills, after which leases must expire. */
-    private static final Duration SHORT_LEASE = Duration.ofSeconds(20);
-
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
@@ -42,13 +37,35 @@ class ServiceLifecycleTest {
     @Test
     @Tag("gate")
     void aRollbackAndAStopOfAllInstancesCostNothing() throws Exception {
-        run(List.of(Event.ROLLBACK, Event.STOP_ALL), 1);
+        run(Layout.FIXED, List.of(Event.ROLLBACK, Event.STOP_ALL), 1);
     }
 
     @Test
     @Tag("campaign")
     void aLongJobLivesThroughTenRollingUpdates() throws Exception {
-        run(Collections.nCopies(10, Event.ROLLING_UPDATE), 1);
+        run(Layout.FIXED, Collections.nCopies(10, Event.ROLLING_UPDATE), 1);
+    }
+
+    @Test
+    @Tag("campaign")
+    void aNodeHealsFromAFullDiskAndFromEveryKindOfDamage() throws Exception {
+        run(
+                Layout.FIXED,
+                List.of(Event.DAMAGED_FILE, Event.FULL_DISK, Event.DAMAGED_FILE, Event.FULL_DISK, Event.DAMAGED_FILE),
+                1);
+    }
+
+    @Test
+    @Tag("campaign")
+    void aStatefulSetScalesToSixteenAndToZeroAndLosesAMachine() throws Exception {
+        run(Layout.STATEFUL_SET, List.of(Event.SCALE_TO_THE_LIMIT, Event.SCALE_TO_ZERO, Event.LOST_MACHINE), 1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ROLLING_REPLACEMENT", "BLUE_BESIDE_GREEN"})
+    @Tag("campaign")
+    void tenDeploymentsUseNewNamesAndDisks(Event deployment) throws Exception {
+        run(Layout.NEW_NAMES, Collections.nCopies(10, deployment), 1);
     }
 
     static LongStream seeds() {
@@ -61,16 +78,19 @@ class ServiceLifecycleTest {
     @Tag("campaign")
     void anySequenceOfEventsKeepsThePromises(long seed) throws Exception {
         var random = new SplittableRandom(seed);
-        Event[] all = Event.values();
-        run(Stream.generate(() -> all[random.nextInt(all.length)]).limit(10).toList(), random.nextLong());
+        Layout layout = Layout.values()[Math.floorMod(seed, Layout.values().length)];
+        List<Event> possible = Stream.of(Event.values())
+                .filter(event -> event.occursIn(layout))
+                .toList();
+        run(layout, random.ints(10, 0, possible.size()).mapToObj(possible::get).toList(), random.nextLong());
     }
 
-    private void run(List<Event> events, long seed) throws Exception {
+    private void run(Layout layout, List<Event> events, long seed) throws Exception {
         var random = new Random(seed);
-        Duration lease = events.stream().anyMatch(Event::isFault) ? SHORT_LEASE : LONG_LEASE;
-        String run = events + " in " + directory;
-        try (var platform = new Platform(directory, lease, invariants)) {
-            platform.startAll(Version.BLUE);
+        Prerequisites.require(layout != Layout.NEW_NAMES || OS.LINUX.isCurrentOs(), "several loopback addresses");
+        String run = layout + " " + events + " in " + directory;
+        try (var platform = new Platform(directory, layout, events, invariants)) {
+            platform.install(Version.BLUE);
             settle(platform);
             for (Event event : events) {
                 List<Instance> order = new ArrayList<>(platform.instances());
@@ -83,10 +103,11 @@ class ServiceLifecycleTest {
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(run + " got stuck after the violations " + invariants.violations(), e);
         }
-        System.out.println(events + ": " + invariants);
+        System.out.println(layout + " " + events + ": " + invariants);
         assertThat(invariants.violations()).as(run).isEmpty();
         if (Boolean.getBoolean("queue.strict")) {
             assertThat(invariants.slowestResumption()).isLessThan(Duration.ofSeconds(5));
+            assertThat(invariants.slowestReplacement()).isLessThan(Duration.ofSeconds(90));
         }
     }
 

@@ -15,12 +15,16 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.springframework.beans.factory.DisposableBean;
 
 /** Writes what monitoring would see of the cluster to the journal, whenever it changes. It only reads. */
 final class StatusReporter implements DisposableBean {
-    /** The number of voters that this node reaches, or 0 if it is not ready. */
+    /** The sorted names of the voters that this node reaches, or none if it is not ready. */
     static final String VOTERS = "voters";
+
+    /** The sorted names of all members. */
+    static final String MEMBERS = "members";
 
     static final String TIME_TO_LIVE = "timeToLive";
 
@@ -44,11 +48,8 @@ final class StatusReporter implements DisposableBean {
 
     private void report() {
         NodeStatus status = node.status();
-        long voters = status.members().stream()
-                .filter(MemberStatus::voter)
-                .filter(MemberStatus::reachable)
-                .count();
-        report(VOTERS, status.ready() ? voters : 0);
+        report(VOTERS, names(status, member -> status.ready() && member.voter() && member.reachable()));
+        report(MEMBERS, names(status, member -> true));
         try {
             List<QueueStats> queues = node.queues();
             queues.stream().filter(queue -> queue.dead() > 0).forEach(this::reportDeadLetters);
@@ -68,6 +69,14 @@ final class StatusReporter implements DisposableBean {
         } catch (RaftQueueException e) {
             report("error", e);
         }
+    }
+
+    private static List<String> names(NodeStatus status, Predicate<MemberStatus> condition) {
+        return status.members().stream()
+                .filter(condition)
+                .map(MemberStatus::id)
+                .sorted()
+                .toList();
     }
 
     private void reportDeadLetters(QueueStats queue) {

@@ -1,5 +1,6 @@
 package io.raftqueue.spring.lifecycle;
 
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
 import io.raftqueue.spring.QueueTemplate;
@@ -23,10 +24,12 @@ final class Traffic implements SmartLifecycle {
 
     private final Service service;
     private final QueueTemplate queues;
+    private final Archive archive;
     private final ScheduledExecutorService requests = Executors.newSingleThreadScheduledExecutor();
     private int sent;
 
-    Traffic(Service service, QueueTemplate queues) {
+    Traffic(Service service, QueueTemplate queues, RaftNode node) {
+        this.archive = new Archive(service, node);
         this.service = service;
         this.queues = queues;
     }
@@ -37,14 +40,17 @@ final class Traffic implements SmartLifecycle {
 
     private void sendRound() {
         if (service.isFinishing()) {
-            service.log(Kind.STATUS, "traffic", "ended");
-            requests.shutdown();
+            finish();
             return;
         }
         String process = service.process();
         SendOptions none = SendOptions.none();
         if (sent == 0 && process.equals(Platform.FIRST_PROCESS)) {
             send("exports", process, none);
+            if (service.keepsArchive()) {
+                archive.fill();
+                service.log(Kind.STATUS, "archive", "filled");
+            }
         }
         send("quick", process, none);
         send("grouped", process, none.group(process));
@@ -52,6 +58,18 @@ final class Traffic implements SmartLifecycle {
         for (String type : Version.EVENT_TYPES) {
             send("orders", process + "-" + type, none.header("type", type));
         }
+    }
+
+    private void finish() {
+        try {
+            if (service.keepsArchive()) {
+                archive.drain();
+            }
+            service.log(Kind.STATUS, "traffic", "ended");
+        } catch (InterruptedException | RaftQueueException e) {
+            service.log(Kind.STATUS, "traffic", e);
+        }
+        requests.shutdown();
     }
 
     private void send(String queue, String label, SendOptions options) {
