@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,6 +84,18 @@ class ServiceLifecycleTest {
                 .filter(event -> event.occursIn(layout))
                 .toList();
         run(layout, random.ints(10, 0, possible.size()).mapToObj(possible::get).toList(), random.nextLong());
+    }
+
+    /** Repeats one sequence, such as {@code -Dlifecycle.events=NEW_NAMES,KILL,BLUE_BESIDE_GREEN}. */
+    @Test
+    @Tag("campaign")
+    @EnabledIfSystemProperty(named = "lifecycle.events", matches = ".+")
+    void theGivenSequenceKeepsThePromises() throws Exception {
+        String[] words = System.getProperty("lifecycle.events").split(",", -1);
+        run(
+                Layout.valueOf(words[0]),
+                Stream.of(words).skip(1).map(Event::valueOf).toList(),
+                Long.getLong("lifecycle.seed", 1));
     }
 
     private void run(Layout layout, List<Event> events, long seed) throws Exception {
