@@ -265,7 +265,7 @@
       <id>mutation</id>
       <properties>
         <!-- -Dmutation.classes='*.DeliveryRules*' -Dmutation.threshold=0 tries one class. -->
-        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*,io.raftqueue.internal.replica.capacity.Share*,io.raftqueue.internal.heap.ShareFactor,io.raftqueue.internal.log.BodyOffsets*,io.raftqueue.internal.membership.CatchUp,io.raftqueue.internal.membership.VoterPolicy*</mutation.classes>
+        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*,io.raftqueue.internal.replica.capacity.Share*,io.raftqueue.internal.heap.ShareFactor,io.raftqueue.internal.log.BodyOffsets*,io.raftqueue.internal.log.BodyCopies*,io.raftqueue.internal.replica.VerificationSchedule,io.raftqueue.internal.membership.CatchUp,io.raftqueue.internal.membership.VoterPolicy*</mutation.classes>
         <mutation.threshold>80</mutation.threshold>
       </properties>
       <build>
@@ -303,6 +303,8 @@
                 <test>io.raftqueue.internal.remote.client.*Test</test>
                 <test>io.raftqueue.internal.replica.capacity.*Test</test>
                 <test>io.raftqueue.internal.log.WideLogTest</test>
+                <test>io.raftqueue.internal.log.BodyRepairTest</test>
+                <test>io.raftqueue.internal.replica.VerificationScheduleTest</test>
                 <test>io.raftqueue.internal.membership.*Test</test>
               </targetTests>
               <includedGroups>

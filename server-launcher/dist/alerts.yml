@@ -33,6 +33,11 @@ groups:
         for: 5s
         annotations: { summary: "The disk of {{ $labels.instance }} is not responding." }
 
+      - alert: QueueDamageNotRepaired
+        expr: raftqueue_damaged_files + raftqueue_missing_bodies > 0
+        for: 5m
+        annotations: { summary: "{{ $labels.instance }} has damaged files that it could not repair from the other members. Start those that are down, and read its log." }
+
       - alert: QueueSlowDisk
         expr: raftqueue_fsync_p99_millis > 500
         for: 1m

@@ -4,6 +4,7 @@ import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.OptionalMetric;
 import io.raftqueue.internal.spi.OptionalSeries;
 import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.spi.RepairFigures;
 import io.raftqueue.internal.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,12 +131,23 @@ public final class Metric {
                         "This machine's clock, in seconds since 1970: correct it if it differs from the "
                                 + "other nodes' clocks",
                         status -> System.currentTimeMillis() / 1000.0));
-        Stream<Kind<NodeStatus>> gauges = Stream.of(NodeFigure.values())
-                .map(gauge -> node(
-                        gauge.key(),
-                        gauge.description(),
-                        status -> status.figures().getOrDefault(gauge.key(), Double.NaN)));
-        return Stream.concat(state, gauges).toList();
+        Stream<Kind<NodeStatus>> gauges =
+                Stream.of(NodeFigure.values()).map(gauge -> figure(gauge.key(), gauge.description()));
+        Stream<Kind<NodeStatus>> repair = Stream.of(
+                figure(
+                        RepairFigures.DAMAGED_FILES,
+                        "Damaged files of this node: it repairs them from the other members, but check its disk"),
+                figure(
+                        RepairFigures.MISSING_BODIES,
+                        "Message bodies that this node has yet to repair: if it stays above 0, no reachable member has them"),
+                figure(
+                        RepairFigures.VERIFIED_SECONDS,
+                        "When this node last finished verifying its files, in seconds since 1970: it does so after a start, and at least weekly"));
+        return Stream.of(state, gauges, repair).flatMap(kinds -> kinds).toList();
+    }
+
+    private static Kind<NodeStatus> figure(String key, String description) {
+        return node(key, description, status -> status.figures().getOrDefault(key, Double.NaN));
     }
 
     /**

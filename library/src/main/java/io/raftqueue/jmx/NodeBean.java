@@ -6,11 +6,13 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.NodeLoad;
+import io.raftqueue.internal.spi.RepairFigures;
 import io.raftqueue.internal.spi.VoterFigures;
 import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.ByteText;
 import io.raftqueue.internal.text.Shortage;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -321,6 +323,26 @@ record NodeBean(InternalNode node) implements NodeMXBean {
     @Override
     public long getSnapshotIndex() {
         return longStat(NodeFigure.SNAPSHOT_INDEX);
+    }
+
+    @Override
+    public long getDamagedFiles() {
+        return status().figures()
+                .getOrDefault(RepairFigures.DAMAGED_FILES, -1.0)
+                .longValue();
+    }
+
+    @Override
+    public long getMissingBodies() {
+        return status().figures()
+                .getOrDefault(RepairFigures.MISSING_BODIES, -1.0)
+                .longValue();
+    }
+
+    @Override
+    public String getLastVerified() {
+        Double seconds = status().figures().get(RepairFigures.VERIFIED_SECONDS);
+        return seconds == null ? "" : Instant.ofEpochSecond(seconds.longValue()).toString();
     }
 
     @Override

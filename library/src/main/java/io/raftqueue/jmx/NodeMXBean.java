@@ -225,6 +225,37 @@ public interface NodeMXBean {
             "Minimum free bytes: with less on the leader or a majority, sends are rejected; 0 disables " + "the check")
     long getDiskWatermarkBytes();
 
+    /**
+     * Returns the number of this node's files that are damaged and not yet replaced, or -1 if it is not known.
+     *
+     * @since 0.7.0
+     */
+    @Description("Damaged files of this node, which it repairs from the other members")
+    default long getDamagedFiles() {
+        return -1;
+    }
+
+    /**
+     * Returns the number of message bodies that this node has yet to repair, or -1 if it is not known.
+     *
+     * @since 0.7.0
+     */
+    @Description("Message bodies that this node has yet to repair; receives from their queues wait on this node")
+    default long getMissingBodies() {
+        return -1;
+    }
+
+    /**
+     * Returns when this node last finished verifying its files, in ISO 8601; empty if it has not since it started.
+     *
+     * @since 0.7.0
+     */
+    @Description(
+            "When this node last finished verifying the checksums of its files; empty if it has not since it started")
+    default String getLastVerified() {
+        return "";
+    }
+
     @Description("Why sends are rejected while receives still work, such as nearly full disks; empty if sends are "
             + "accepted")
     String getSendsRefused();

@@ -76,6 +76,18 @@ final class Checksum {
         return product;
     }
 
+    /** Returns the bit of the last so many bytes that changes their CRC-32C by this difference, or -1. A CRC is linear, so the content does not matter. */
+    static int flippedBit(int difference, int length) {
+        int effect = 1;
+        for (int bit = length * Byte.SIZE - 1; bit >= 0; bit--) {
+            effect = (effect >>> 1) ^ ((effect & 1) * POLYNOMIAL);
+            if (effect == difference) {
+                return bit;
+            }
+        }
+        return -1;
+    }
+
     /** Starts an incremental checksum. */
     CRC32C start() {
         CRC32C crc = new CRC32C();

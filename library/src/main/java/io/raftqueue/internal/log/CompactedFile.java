@@ -86,7 +86,7 @@ final class CompactedFile {
         ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEADER_BYTES);
         int count = b.getInt(RECORD_HEADER_BYTES - Integer.BYTES);
         for (int i = 0; i < count; i++) {
-            int length = b.getInt();
+            int length = b.remaining() < Integer.BYTES ? -1 : b.getInt();
             if (length < 0 || length > b.remaining()) {
                 throw new IllegalArgumentException("a message of " + length + " bytes in " + b.remaining());
             }

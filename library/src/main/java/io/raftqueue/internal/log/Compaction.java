@@ -210,7 +210,13 @@ final class Compaction implements AutoCloseable {
     }
 
     private void write(QueueRecords queue) throws IOException {
-        for (byte[] payload : queue.payloads) {
+        write(queue.payloads);
+        queue.payloads.clear();
+    }
+
+    /** Adds finished records. */
+    void write(List<byte[]> payloads) throws IOException {
+        for (byte[] payload : payloads) {
             CompactedFileWriter open = writer;
             if (open != null && (open.isFull() || !open.accepts(payload))) {
                 publish();
@@ -223,7 +229,6 @@ final class Compaction implements AutoCloseable {
             open.add(payload);
             copiedBytes += payload.length;
         }
-        queue.payloads.clear();
     }
 
     /** Makes the copies durable and visible to readers. The old files then have no live messages. */
@@ -266,45 +271,6 @@ final class Compaction implements AutoCloseable {
                 byQueue.computeIfAbsent(uid, QueueRecords::new).add(id, body);
             }
             measured = sizes.totalBytes() > maxMeasuredBytes;
-        }
-    }
-
-    /** Collects the messages of one queue into records of consecutive ids. */
-    private static final class QueueRecords {
-        private final long uid;
-        private final List<byte[]> payloads = new ArrayList<>();
-        private final List<byte[]> bodies = new ArrayList<>();
-        private long firstId;
-        private long recordBytes;
-
-        QueueRecords(long uid) {
-            this.uid = uid;
-        }
-
-        void add(long id, byte[] body) {
-            if (id != firstId + bodies.size() || recordBytes > CompactedFileWriter.RECORD_BYTES) {
-                endRecord();
-            }
-            if (bodies.isEmpty()) {
-                firstId = id;
-            }
-            bodies.add(body);
-            recordBytes += body.length + Integer.BYTES;
-        }
-
-        /** Returns the size of the finished records in a file. */
-        long finishedBytes() {
-            return payloads.stream()
-                    .mapToLong(payload -> RecordFormat.HEADER_BYTES + (long) payload.length)
-                    .sum();
-        }
-
-        void endRecord() {
-            if (!bodies.isEmpty()) {
-                payloads.add(CompactedFileWriter.payload(uid, firstId, bodies));
-                bodies.clear();
-                recordBytes = 0;
-            }
         }
     }
 }

@@ -29,9 +29,6 @@ final class SegmentSummary {
     private static final int MAGIC = 0x52515801;
     private static final int HEAD = 16;
 
-    /** In reversed bit order. */
-    private static final int CRC32C_POLYNOMIAL = 0x82F63B78;
-
     /** Bounds the heap of a correction, and the chance that it mistakes other damage for a flipped bit. */
     private static final int MAX_CORRECTED_BYTES = 8 << 20;
 
@@ -122,7 +119,7 @@ final class SegmentSummary {
         if (Integer.bitCount(difference) == 1) { // the bit is in the checksum
             ByteBuffer.wrap(bytes).putInt(length, checksum.of(bytes, 0, length));
         } else {
-            int bit = difference == 0 ? -1 : flippedBit(difference, length);
+            int bit = Checksum.flippedBit(difference, length);
             if (bit < 0) {
                 return false;
             }
@@ -133,18 +130,6 @@ final class SegmentSummary {
             file.writeFully(ByteBuffer.wrap(bytes), 0);
         }
         return true;
-    }
-
-    /** Returns the bit of so many bytes that changes their CRC-32C by this difference, or -1. A CRC is linear, so the content does not matter. */
-    private static int flippedBit(int difference, int length) {
-        int effect = 1;
-        for (int bit = length * Byte.SIZE - 1; bit >= 0; bit--) {
-            effect = (effect >>> 1) ^ ((effect & 1) * CRC32C_POLYNOMIAL);
-            if (effect == difference) {
-                return bit;
-            }
-        }
-        return -1;
     }
 
     private static boolean decode(ByteBuffer in, Segment segment, TermIndex terms, InternalIndex internal) {

@@ -292,6 +292,15 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         }
     }
 
+    public BodyRepair repair() {
+        return new BodyRepair(parts);
+    }
+
+    /** Begins a pass over the files that are sealed at its first step. */
+    public LogVerifier newVerifier() {
+        return new LogVerifier(parts);
+    }
+
     public LogDamage damage() {
         return parts.damage;
     }

@@ -17,6 +17,8 @@
  *       small.
  *   <li>{@code SnapshotStore} and {@code SnapshotFile}; then {@code Reclaimer} and {@code Compaction}, which free disk
  *       space.
+ *   <li>Damage: {@code LogVerifier} finds it, {@link io.raftqueue.internal.log.LogDamage} and {@code DamageFile} remember it, and
+ *       {@link io.raftqueue.internal.log.BodyRepair} replaces the bodies with the {@code BodyCopies} of other members.
  *   <li>Startup: {@code LogComponents}, {@code LogRecovery}, {@code RecoveredLog}.
  *   <li>Snapshots for a lagging member: {@link io.raftqueue.internal.log.OutgoingSnapshot}, {@code TransferFormat},
  *       {@link io.raftqueue.internal.log.IncomingSnapshot}. The same stream as a backup file: {@code BackupFormat},
@@ -51,6 +53,7 @@
  *   <li>Corruption is reported and never mistaken for a torn write: {@code LogCorruptionTest}, {@code InvalidSnapshotTest}.
  *   <li>After a disk error nothing more is acknowledged, but a full disk is not a failure: {@code DiskErrorTest},
  *       {@code FullDiskTest}.
+ *   <li>A lost body is never reported as removed, and a repair survives a crash: {@code MissingBodiesTest}, {@code BodyRepairTest}.
  *   <li>A new generation starts atomically: {@code RecoveryScenariosTest}.
  *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}.
  *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.

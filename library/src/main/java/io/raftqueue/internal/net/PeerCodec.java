@@ -53,7 +53,9 @@ public final class PeerCodec {
             .add(SnapshotProgress.class, PeerMessage::write, SnapshotProgress::read)
             .add(Presence.class, PeerMessage::write, Presence::read)
             .add(PeerMessage.WallClockTime.class, PeerMessage::write, PeerMessage.WallClockTime::read)
-            .add(PeerMessage.Restored.class, PeerMessage::write, PeerMessage.Restored::read);
+            .add(PeerMessage.Restored.class, PeerMessage::write, PeerMessage.Restored::read)
+            .add(PeerMessage.BodyRequest.class, PeerMessage::write, PeerMessage.BodyRequest::read)
+            .add(PeerMessage.BodyResponse.class, PeerMessage::write, PeerMessage.BodyResponse::read);
 
     private PeerCodec() {}
 

@@ -516,6 +516,45 @@ public sealed interface PeerMessage {
         }
     }
 
+    /** Asks a member for bodies that the sender has lost. Sent only to members that read format level 11. */
+    record BodyRequest(long requestId, byte[] messages) implements PeerMessage {
+        @Override
+        public void write(WireWriter out) {
+            out.putLong(requestId);
+        }
+
+        @Override
+        public ByteParts data() {
+            return ByteParts.of(messages);
+        }
+
+        static PeerMessage read(WireReader in) {
+            return new BodyRequest(in.getLong(), in.getBytes(in.getLength()));
+        }
+    }
+
+    /** The response to a {@link BodyRequest}. The log's {@code BodyCopies} defines the bytes of both. */
+    record BodyResponse(long requestId, byte[] copies) implements PeerMessage {
+        @Override
+        public void write(WireWriter out) {
+            out.putLong(requestId);
+        }
+
+        @Override
+        public ByteParts data() {
+            return ByteParts.of(copies);
+        }
+
+        static PeerMessage read(WireReader in) {
+            return new BodyResponse(in.getLong(), in.getBytes(in.getLength()));
+        }
+
+        @Override
+        public boolean isBulk() {
+            return true;
+        }
+    }
+
     /** Requests the chunk at {@code nextOffset}, or reports that the snapshot is installed. */
     record SnapshotProgress(long transferId, long nextOffset, boolean installed) implements PeerMessage {
         @Override

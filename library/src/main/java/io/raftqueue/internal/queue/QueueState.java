@@ -372,6 +372,13 @@ public final class QueueState {
         return queues.bucketBudget.mergeableBytes();
     }
 
+    /** Whether the log stores bodies of the queue under one of these uids. */
+    public boolean hasBodiesIn(String queue, Set<Long> bodyQueues) {
+        QueueData data = queues.find(queue);
+        return data != null
+                && (bodyQueues.contains(data.bodies.primary.uid()) || bodyQueues.contains(data.bodies.secondary.uid()));
+    }
+
     /** Whether this message is tracked and has no progress yet. */
     public boolean lacksProgress(String queue, long id) {
         QueueData data = queues.find(queue);

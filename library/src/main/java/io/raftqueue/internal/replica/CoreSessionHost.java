@@ -40,7 +40,7 @@ class CoreSessionHost implements SessionHost {
 
     @Override
     public boolean admit(ClientSession.Submission call) {
-        return core.admission.begin(call);
+        return !core.repairWaits.hold(call) && core.admission.begin(call);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.FollowerStatus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.log.LogDamage;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.ClusterIdentity;
 import io.raftqueue.internal.membership.LocalNode;
@@ -176,6 +177,16 @@ final class CoreStatusSource implements StatusSource {
     @Override
     public Storage storage() {
         return new Storage(core.log.snapshotIndex(), core.log.snapshotTerm(), core.log.diskBytes(), core.disk.stats());
+    }
+
+    @Override
+    public LogDamage damage() {
+        return core.log.damage();
+    }
+
+    @Override
+    public long verifiedAtMillis() {
+        return core.verification.completedAtMillis();
     }
 
     @Override

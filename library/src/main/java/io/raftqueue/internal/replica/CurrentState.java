@@ -37,11 +37,15 @@ final class CurrentState {
 
     /** Called after each attempt to apply entries. */
     void updateReplayed() {
+        replayed = replayed || isUpToDate();
+    }
+
+    /** Whether the state has reached the current leader's commit index, as far as this member knows it. */
+    boolean isUpToDate() {
         // A leader knows the commit index only once it has committed an entry of its own term.
-        replayed = replayed
-                || (consensus.leader() != null
-                        && state.appliedIndex() >= consensus.knownCommitIndex()
-                        && log.termAt(state.appliedIndex()) == consensus.term());
+        return consensus.leader() != null
+                && state.appliedIndex() >= consensus.knownCommitIndex()
+                && log.termAt(state.appliedIndex()) == consensus.term();
     }
 
     /** Whether the state has reached a leader's commit index at least once since this member started. */

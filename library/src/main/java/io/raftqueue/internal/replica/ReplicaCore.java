@@ -72,10 +72,13 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     final LogSync sync;
     final SnapshotSchedule snapshots;
     final SnapshotTransfers transfers;
+    final Verification verification;
+    final RepairWaits repairWaits;
     final LatencyHistogram commitLatency = new LatencyHistogram();
     final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
     private final Applier applier;
+    private final Repairs repairs;
     private final AppliedResults results;
     private final RestoreMarker restoreMarker;
     private final RejoinCompletion rejoin;
@@ -121,6 +124,9 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 this::now);
         this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
         this.transfers = new SnapshotTransfers(env, consensus, membership, this::onSnapshotInstalled, epoch << 16);
+        this.verification = new Verification(env);
+        this.repairs = new Repairs(env, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);
+        this.repairWaits = new RepairWaits(log.damage(), state, session);
         this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
         this.rejoin = new RejoinCompletion(env, consensus);
         this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, capacity.disk, forwarded);
@@ -226,6 +232,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         if (envelope.message() instanceof Forward forward) {
             ForwardedBatches.check(envelope.sender(), forward);
         }
+        Repairs.check(envelope.message());
     }
 
     @Override
@@ -250,7 +257,9 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         maintenance.tick(now);
         outcomeLimit.tick(now);
         transfers.tick(now);
-        log.damage().setRepairable(membership.damage().mayBeSupplied());
+        repairs.tick(now);
+        repairWaits.tick();
+        verification.tick(now);
         rejoin.tick();
         snapshots.tick(now);
         disk.tick(now);
@@ -261,6 +270,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     private void failCallsIfRemoved() {
         if (membership.cluster().removed()) {
+            repairWaits.releaseAll();
             session.failWaiting(membership::removedException);
             reads.close(membership::removedException);
         }
@@ -330,6 +340,10 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
             onRejected(r);
         } else if (message instanceof SnapshotChunk c) {
             transfers.onChunk(from, c, now);
+        } else if (message instanceof PeerMessage.BodyRequest request) {
+            repairs.onRequest(from, request);
+        } else if (message instanceof PeerMessage.BodyResponse response) {
+            repairs.onResponse(from, response);
         } else if (message instanceof SnapshotProgress p) {
             transfers.onProgress(from, p, now);
         }

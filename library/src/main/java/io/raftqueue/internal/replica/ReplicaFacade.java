@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.backend.BodyUnavailableException;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.backend.OpenCalls;
@@ -19,6 +20,7 @@ import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.EncodedState;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
@@ -209,9 +211,16 @@ public final class ReplicaFacade {
             if (e == null) {
                 caller.complete(null);
             } else {
-                caller.completeExceptionally(e instanceof NoSpaceException ? core.disk.diskFullException() : e);
+                caller.completeExceptionally(snapshotFailure(e));
             }
         });
+    }
+
+    private Throwable snapshotFailure(Throwable failure) {
+        if (failure instanceof MissingBodiesException damage) {
+            return BodyUnavailableException.forCaller(core.env.self().name(), damage);
+        }
+        return failure instanceof NoSpaceException ? core.disk.diskFullException() : failure;
     }
 
     /**
@@ -291,6 +300,7 @@ public final class ReplicaFacade {
 
     /** Fails the calls that the Raft thread owned. */
     public void failCalls(Supplier<RaftQueueException> notApplied, String reason) {
+        core.repairWaits.releaseAll();
         core.session.close(notApplied, reason);
         core.reads.close(notApplied);
         core.membership.requests().close(notApplied);

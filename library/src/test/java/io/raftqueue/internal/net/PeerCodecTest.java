@@ -10,6 +10,8 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.log.BodyCopies;
+import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Consensus;
@@ -81,6 +83,14 @@ public class PeerCodecTest {
         all.put(
                 "hello-answer-of-a-stranger",
                 from(new HelloResponse("node02", "[::1]:3001", "", null, false, "", "", "app2:3001")));
+        all.put(
+                "body-request",
+                from(new PeerMessage.BodyRequest(3, BodyCopies.encodeRequest(List.of(new MessageRange(4, 5, 6))))));
+        byte[] record =
+                HexFormat.of().parseHex("0000000000000004" + "0000000000000005" + "00000001" + "00000001" + "09");
+        all.put(
+                "body-response",
+                from(new PeerMessage.BodyResponse(3, new BodyCopies(6, List.of(record), List.of(record)).encode())));
         all.put("presence", from(new Presence(true)));
         all.put("calendar", from(new PeerMessage.WallClockTime(86_400_000)));
         all.put("restored", from(new PeerMessage.Restored()));

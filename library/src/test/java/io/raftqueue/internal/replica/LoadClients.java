@@ -192,9 +192,10 @@ final class LoadClients {
         List<Sent> back = new ArrayList<>();
         List<Command.Returned> bodies = new ArrayList<>();
         for (int i = 0; i < run.count(); i++) {
-            byte[] stored = c.at().isOff() ? null : c.at().core.log.body(run.bodyQueue(), run.firstBody() + i);
+            boolean unreadable = c.at().isOff() || c.at().lacksBodyByDamage(run.bodyQueue(), run.firstBody() + i);
+            byte[] stored = unreadable ? null : c.at().core.log.body(run.bodyQueue(), run.firstBody() + i);
             if (stored == null) {
-                if (c.at().isOff() || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
+                if (unreadable || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
                     queue(c.command())
                             .unknownTakes++; // a power cut or snapshot install happened before the body was read
                     continue;

@@ -165,6 +165,8 @@ final class NodeClients {
             history.foundEmpty(c.called(), ++order);
         } else if (result instanceof Result.Taken && c.at().isOff()) {
             markUnknown(c); // the power or the disk failed before the body was read
+        } else if (result instanceof Result.Taken t && c.at().lacksBodyByDamage(t.bodyQueue(), t.firstBody())) {
+            markUnknown(c); // a take that finds the damage loses its message
         } else if (result instanceof Result.Taken t && c.at().installedAt == nodes.now && isGone(c, t)) {
             markUnknown(c); // a snapshot replaced the log before the body was read, which is reported to the caller
         } else if (result instanceof Result.Taken t) {

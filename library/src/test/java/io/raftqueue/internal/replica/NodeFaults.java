@@ -220,7 +220,7 @@ final class NodeFaults {
         if (nodes.promises != null && !wiped && wipe()) {
             return;
         }
-        if (!wiped && random.nextInt(6) == 0 && wipe()) {
+        if (!wiped && nodes.damage == null && random.nextInt(6) == 0 && wipe()) {
             return;
         }
         SimulatedMember m = any();

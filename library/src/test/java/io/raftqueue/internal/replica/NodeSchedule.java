@@ -76,6 +76,9 @@ final class NodeSchedule {
             nodes.bootstrap(voters);
             nodes.members.forEach(m -> m.clockRate = 0.9 + random.nextInt(21) / 100.0);
             awaitLeader();
+            if (nodes.damage != null) {
+                nodes.damage.prepare(delivery);
+            }
             int configurations = nodes.committed.configurations;
             for (int i = 0; i < STEPS && nodes.violations.isEmpty(); i++) {
                 random.step(i);
@@ -142,6 +145,9 @@ final class NodeSchedule {
 
     private void step(int number) {
         nodes.log(() -> "-- step " + number);
+        if (nodes.damage != null) {
+            nodes.damage.step();
+        }
         int roll = random.nextInt(1000);
         if (nodes.workers != null && roll >= 720 && roll < 920) {
             SimulatedMember m = any();

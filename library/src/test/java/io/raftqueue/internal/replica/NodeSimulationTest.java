@@ -7,6 +7,7 @@ import io.raftqueue.internal.consensus.MixedEngines;
 import io.raftqueue.internal.consensus.SimulatedEngine;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,25 @@ class NodeSimulationTest {
         if (schedules(voters) >= MIN_SCHEDULES_FOR_EVERY_MIX) {
             mixes.assertEveryMixElectedBoth();
         }
+    }
+
+    @Test
+    @Tag("gate")
+    void nodesUpholdGuaranteesWithDamagedFiles() {
+        var repairs = new AtomicInteger();
+        LongFunction<NodeSchedule> schedule = seed -> {
+            var damaged = new NodeSchedule(seed, 3);
+            damaged.settlesOneIn = 4;
+            damaged.nodes.damage = new NodeDamage(damaged.nodes, repairs);
+            return damaged;
+        };
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, SCHEDULES / 4, THREADS, schedule);
+        System.out.println(repairs + " repairs in " + c.summary());
+        if (c.failure != null) {
+            System.out.println(NodeCampaign.explain(c.failure, schedule));
+        }
+        assertThat(c.failure).isNull();
+        assertThat(repairs).hasValueGreaterThanOrEqualTo(SCHEDULES / 8);
     }
 
     private static void assertGuarantees(String name, int voters, LongFunction<EngineAssignment> engines) {

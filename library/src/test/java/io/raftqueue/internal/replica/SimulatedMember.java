@@ -11,6 +11,7 @@ import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LeaderSearch;
@@ -136,6 +137,17 @@ final class SimulatedMember extends NoOpEvents {
     /** Returns whether the disk or the log has failed, so that nothing can be read. */
     boolean isOff() {
         return disk.isOff() || core.log.failure() != null;
+    }
+
+    /** Returns whether an injected flipped bit makes the body of a taken message unreadable. */
+    boolean lacksBodyByDamage(long bodyQueue, long body) {
+        try {
+            return nodes.damage != null
+                    && core.log.body(bodyQueue, body) == null
+                    && core.log.damage().status().exists();
+        } catch (MissingBodiesException | CorruptLogException damage) {
+            return true;
+        }
     }
 
     long now() {

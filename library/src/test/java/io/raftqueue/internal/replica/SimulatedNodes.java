@@ -7,9 +7,11 @@ import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.ReadRequest;
 import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.consensus.SimulatedEngine;
+import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.LogFailedException;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.NoSpaceException;
+import io.raftqueue.internal.log.WrongDirectoryException;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.net.PeerMessage;
 import java.time.Duration;
@@ -57,6 +59,9 @@ final class SimulatedNodes {
     /** Set by tests that damage logs. Without it, a start that finds damage is a violation. */
     @Nullable
     Promises promises;
+    /** The damage in the files of a member, or null if there is none. */
+    @Nullable
+    NodeDamage damage;
 
     final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
@@ -164,7 +169,7 @@ final class SimulatedNodes {
         } catch (OutOfMemoryError e) {
             m.crash(false);
         } catch (RuntimeException e) {
-            onStopped(m, e);
+            onStopped(m, e, true);
         }
     }
 
@@ -318,7 +323,7 @@ final class SimulatedNodes {
             log(() -> m.name + " runs out of memory");
             crash(m, false);
         } catch (RuntimeException e) {
-            onStopped(m, e);
+            onStopped(m, e, false);
         }
     }
 
@@ -327,11 +332,22 @@ final class SimulatedNodes {
      * checkers. After a disk error the process exits as intended, and the page cache keeps writes that the disk may
      * lack.
      */
-    private void onStopped(SimulatedMember m, RuntimeException cause) {
+    private void onStopped(SimulatedMember m, RuntimeException cause, boolean starting) {
         if (cause instanceof LogFailedException
                 && "Input/output error".equals(cause.getCause().getMessage())) {
             coverage.add(CoverageEvent.DISK_ERROR);
             crash(m, false);
+            return;
+        }
+        boolean unreadable = cause instanceof CorruptLogException
+                || cause instanceof WrongDirectoryException
+                || cause.getCause() instanceof CorruptLogException;
+        if (unreadable && damage != null && damage.restore(m)) {
+            log(() -> m.name + " cannot do without damaged bytes: " + cause);
+            crash(m, false);
+            if (starting) {
+                start(m);
+            }
             return;
         }
         stops.add(m.name + ": " + cause);

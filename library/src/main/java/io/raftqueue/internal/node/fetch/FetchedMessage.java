@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.backend.BodyUnavailableException;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
@@ -118,22 +119,26 @@ public record FetchedMessage(
      * Reads the messages. Must be called promptly, because the log retains removed messages only briefly.
      *
      * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
-     * @param excess receives the leased messages that a member does not read, because they exceed the limit in bytes
+     * @param excess receives the leased messages that a member does not read, because they exceed the limit in bytes, or
+     *     from the first whose body awaits a repair
      */
     static List<FetchedMessage> read(
             String queue, List<Run> runs, QueueBackend backend, boolean blocking, List<FetchedMessage> excess) {
         var messages = new ArrayList<FetchedMessage>(Run.count(runs));
         var tally = new HeaderSizes.Tally();
+        boolean awaitsRepair = false;
         for (Run run : runs) {
             Result.Taken taken = run.locations();
             boolean releasable = blocking && run.lease() != null;
             for (int i = 0; i < taken.count(); i++) {
-                if (releasable && tally.isFull() && !backend.prefetchesBodies()) {
+                boolean wanted = !releasable || !(awaitsRepair || (tally.isFull() && !backend.prefetchesBodies()));
+                FetchedMessage message = wanted ? readOne(queue, run, i, backend, blocking) : null;
+                awaitsRepair |= releasable && message != null && message.awaitsRepair();
+                if (message == null || (releasable && awaitsRepair)) {
                     excess.add(new FetchedMessage(
                             queue, taken.queueUid(), taken.firstId() + i, null, null, run.lease(), null));
                     continue;
                 }
-                FetchedMessage message = readOne(queue, run, i, backend, blocking);
                 MessageBody body = message.body();
                 if (body != null) {
                     tally.add(body);
@@ -146,6 +151,10 @@ public record FetchedMessage(
         backend.headerSizes().onFetched(queue, tally);
         runs.forEach(run -> run.releaseBodies(backend));
         return messages;
+    }
+
+    private boolean awaitsRepair() {
+        return unreadable != null && BodyUnavailableException.caused(unreadable);
     }
 
     private static FetchedMessage readOne(String queue, Run run, int position, QueueBackend backend, boolean blocking) {

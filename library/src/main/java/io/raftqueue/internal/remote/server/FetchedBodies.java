@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote.server;
 
+import io.raftqueue.internal.backend.BodyUnavailableException;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.DeliveryCommand;
@@ -19,6 +20,8 @@ final class FetchedBodies {
     private final QueueBackend backend;
     private final boolean blocking;
     private long bytes;
+    /** Whether the last body that was read is lost until a repair. */
+    private boolean awaitsRepair;
 
     /** @param blocking whether it may read from disk */
     FetchedBodies(QueueBackend backend, boolean blocking) {
@@ -28,7 +31,7 @@ final class FetchedBodies {
 
     /**
      * Reads the bodies of a result. Leased messages beyond the limit of the result or of the response are released
-     * instead. The {@link FetchAllowance} cannot prevent that, because it knows only the average size of the messages.
+     * instead, as are those from the first whose body awaits a repair. The {@link FetchAllowance} cannot prevent that, because it knows only the average size of the messages.
      *
      * @return the result for the client, or null if that requires blocking
      */
@@ -44,8 +47,13 @@ final class FetchedBodies {
                     }
                 }
             } else if (parts.get(i) instanceof Result.Leased leased) {
+                Result.Checkpoint progress = leased.progress();
+                if (progress != null && read(progress.bodyQueue(), progress.body()) == null && !blocking) {
+                    return null;
+                }
+                boolean lacksProgress = progress != null && awaitsRepair;
                 for (int n = 0; n < leased.count(); n++) {
-                    if (tally.isFull() || bytes > FetchAllowance.MAX_BYTES) {
+                    if (lacksProgress || tally.isFull() || bytes > FetchAllowance.MAX_BYTES) {
                         if (!blocking) {
                             return null;
                         }
@@ -53,11 +61,9 @@ final class FetchedBodies {
                         return cut(queue, parts, i, n);
                     } else if (!tryRead(leased.bodyQueue(), leased.firstBody() + n, tally)) {
                         return null;
+                    } else if (awaitsRepair) {
+                        return cut(queue, parts, i, n);
                     }
-                }
-                Result.Checkpoint progress = leased.progress();
-                if (progress != null && read(progress.bodyQueue(), progress.body()) == null && !blocking) {
-                    return null;
                 }
             }
         }
@@ -86,6 +92,7 @@ final class FetchedBodies {
     /** Returns null if the body is unavailable. It is then omitted. */
     @Nullable
     MessageBody read(long queue, long body) {
+        awaitsRepair = false;
         try {
             MessageBody found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
             if (found != null) {
@@ -95,6 +102,7 @@ final class FetchedBodies {
             }
             return found;
         } catch (RuntimeException gone) {
+            awaitsRepair = BodyUnavailableException.caused(gone);
             return null; // the client reports this when the body is accessed
         }
     }

@@ -100,6 +100,8 @@ public final class ClientSession {
 
         /** Set by {@link VersionGate#tick}. */
         boolean blocksOthers;
+        /** Whether this take or lease is held back, because its queue lacks bodies on this member. */
+        public volatile boolean awaitsRepair;
 
         /** The gate of the session that queued this call. The stage change publishes it to other threads. */
         private transient @Nullable VersionGate gate;
@@ -167,6 +169,11 @@ public final class ClientSession {
 
         @Override
         protected RuntimeException timedOutInQueue(ErrorCause cause, long now, String nodeState) {
+            if (awaitsRepair) {
+                return new OverloadedException(
+                        "not applied: this node is repairing damaged files with messages of this queue, and was not done within "
+                                + elapsed(now) + "; retry, or try another node (" + nodeState + ")");
+            }
             return gate == null || gate.isSupported(this)
                     ? super.timedOutInQueue(cause, now, nodeState)
                     : VersionGate.rejection(this, nodeState);

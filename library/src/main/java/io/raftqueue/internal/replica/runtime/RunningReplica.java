@@ -10,6 +10,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.BodyUnavailableException;
 import io.raftqueue.internal.backend.CallFuture;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.JoinedAcks;
@@ -34,6 +35,7 @@ import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.log.EncodedState;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
@@ -502,7 +504,12 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     @Override
     public MessageBody body(long queueUid, long id) {
-        byte[] stored = stack.log.body(queueUid, id);
+        byte[] stored;
+        try {
+            stored = stack.log.body(queueUid, id);
+        } catch (MissingBodiesException damage) {
+            throw BodyUnavailableException.forCaller(id(), damage);
+        }
         if (stored == null) {
             throw new IllegalStateException("the body of message " + id + " is no longer stored on node " + id()
                     + ": it was taken too long ago");

@@ -9,10 +9,12 @@ import io.raftqueue.Transport;
 import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DiskStats;
+import io.raftqueue.internal.log.LogDamage;
 import io.raftqueue.internal.membership.JoinProblem;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.replica.status.StateHashes.StateHash;
 import io.raftqueue.internal.replica.status.StatusSource.Storage;
+import io.raftqueue.internal.spi.RepairFigures;
 import io.raftqueue.internal.spi.VoterFigures;
 import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.ClusterId;
@@ -160,6 +162,13 @@ final class NodeMetrics {
         put(values, NodeFigure.QUEUES_LIMIT, f.usage().queueLimit());
         if (f.usage().diskLimit() >= 0) {
             put(values, NodeFigure.BACKLOG_DISK_LIMIT_BYTES, f.usage().diskLimit());
+        }
+        LogDamage.Status damage = source.damage().status();
+        values.put(
+                RepairFigures.DAMAGED_FILES, damage.files() + (source.damage().isSnapshotDamaged() ? 1.0 : 0.0));
+        values.put(RepairFigures.MISSING_BODIES, (double) damage.bodies());
+        if (source.verifiedAtMillis() > 0) {
+            values.put(RepairFigures.VERIFIED_SECONDS, source.verifiedAtMillis() / 1000.0);
         }
         NodeTls tls = source.network().tls();
         if (tls != null) {

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.status;
 
 import io.raftqueue.internal.log.DiskStats;
+import io.raftqueue.internal.log.LogDamage;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.QueueState;
@@ -48,6 +49,11 @@ public interface StatusSource {
     long queueDepth();
 
     Storage storage();
+
+    LogDamage damage();
+
+    /** When the last verification of the files was complete, in milliseconds since the epoch; 0 if none was. */
+    long verifiedAtMillis();
 
     LatencyHistogram commitLatency();
 

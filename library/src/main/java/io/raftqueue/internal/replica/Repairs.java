@@ -1,0 +1,231 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.command.DeliveryCommand.PassTime;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.log.BodyCopies;
+import io.raftqueue.internal.log.BodyRepair;
+import io.raftqueue.internal.log.LogDamage;
+import io.raftqueue.internal.log.MessageRange;
+import io.raftqueue.internal.log.NoSpaceException;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.Membership;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.net.PeerMessage.BodyRequest;
+import io.raftqueue.internal.net.PeerMessage.BodyResponse;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs this member's missing bodies, and supplies those of other members. An attempt writes a snapshot, which drops the messages that
+ * have left their queues. It then copies what is intact in the damaged files, and asks each other member in turn for the rest. The log
+ * deletes the damaged files and clears its record by itself. Owned by the Raft thread.
+ */
+final class Repairs {
+    private static final Logger LOG = LoggerFactory.getLogger(Repairs.class);
+    private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final int MAX_RANGES_PER_STEP = 2_048;
+
+    private record Request(UUID member, long id, List<MessageRange> wanted, long sentAt) {}
+
+    private final Environment env;
+    private final SegmentedLog log;
+    private final BodyRepair disk;
+    private final Membership membership;
+    private final CurrentState state;
+    private final SnapshotSchedule snapshots;
+    private final OwnCommand noOp;
+    private final LongSupplier sampledTime;
+    /** The members whose request is being read. */
+    private final Set<UUID> served = ConcurrentHashMap.newKeySet();
+    /** The members that the current attempt has not asked yet. */
+    private final ArrayDeque<UUID> suppliers = new ArrayDeque<>();
+    /** The missing bodies for which the current source has not looked yet. */
+    private List<MessageRange> remaining = List.of();
+
+    private @Nullable Request request;
+    private long nextRequestId;
+    private boolean attempting;
+    private long endedAt;
+    private long pauseNanos;
+    private int damagedFiles;
+    private boolean loggedFailure;
+
+    /** @param firstRequestId higher than all that earlier starts of this node used */
+    Repairs(
+            Environment env,
+            Membership membership,
+            CurrentState state,
+            SnapshotSchedule snapshots,
+            OwnCommand noOp,
+            LongSupplier sampledTime,
+            long firstRequestId) {
+        this.env = env;
+        this.log = env.log();
+        this.disk = log.repair();
+        this.membership = membership;
+        this.state = state;
+        this.snapshots = snapshots;
+        this.noOp = noOp;
+        this.sampledTime = sampledTime;
+        this.nextRequestId = firstRequestId;
+    }
+
+    void tick(long now) {
+        log.damage().setRepairable(membership.damage().mayBeSupplied());
+        LogDamage.Status damage = log.damage().status();
+        boolean needed = damage.exists() || log.damage().isSnapshotDamaged();
+        if (!needed || damage.files() > damagedFiles) {
+            pauseNanos = 0;
+            loggedFailure = false;
+        }
+        damagedFiles = damage.files();
+        if (request != null && now - request.sentAt() >= RESPONSE_NANOS) {
+            request = null;
+            askNextSupplier();
+        }
+        // Discarded bodies have made room for a snapshot, unless this member catches up from the log after all.
+        boolean awaitsTransfer = damage.discardedBefore() > 0 && !state.isUpToDate();
+        if (needed && !attempting && !awaitsTransfer && (pauseNanos == 0 || now - endedAt >= pauseNanos)) {
+            begin(now);
+        }
+    }
+
+    private void begin(long now) {
+        if (log.damage().isSnapshotDamaged() && state.get().appliedIndex() <= log.snapshotIndex() && noOp.isDone()) {
+            noOp.submit(new PassTime("any"), now); // the next snapshot needs a later entry
+        }
+        attempting = true;
+        suppliers.clear();
+        membership.damage().suppliers().stream()
+                .map(Member::incarnation)
+                .filter(member -> membership.health().isUp(member, now))
+                .forEach(suppliers::add);
+        var unused = snapshots
+                .take()
+                .whenComplete((done, failure) ->
+                        env.raftThread().accept(() -> inBackground(disk::missing, this::copyIntact)));
+    }
+
+    private void copyIntact(List<MessageRange> wanted) {
+        if (wanted.isEmpty()) {
+            askNextSupplier();
+        } else {
+            inBackground(() -> BodyCopies.after(wanted, disk.copyIntact(firstOf(wanted))), this::copyIntact);
+        }
+    }
+
+    private static List<MessageRange> firstOf(List<MessageRange> wanted) {
+        return wanted.subList(0, Math.min(MAX_RANGES_PER_STEP, wanted.size()));
+    }
+
+    private void askNextSupplier() {
+        inBackground(disk::missing, missing -> {
+            UUID supplier = suppliers.poll();
+            if (missing.isEmpty() || supplier == null) {
+                end(missing.isEmpty() ? null : "no other member has supplied them");
+            } else {
+                ask(supplier, missing);
+            }
+        });
+    }
+
+    private void ask(UUID supplier, List<MessageRange> wanted) {
+        remaining = wanted;
+        if (wanted.isEmpty()) {
+            askNextSupplier();
+            return;
+        }
+        var next = new Request(supplier, nextRequestId++, firstOf(wanted), sampledTime.getAsLong());
+        request = next;
+        membership.send(supplier, new BodyRequest(next.id(), BodyCopies.encodeRequest(next.wanted())));
+    }
+
+    void onResponse(UUID from, BodyResponse response) {
+        Request answered = request;
+        if (answered == null
+                || answered.id() != response.requestId()
+                || !answered.member().equals(from)) {
+            return;
+        }
+        request = null;
+        List<MessageRange> wanted = remaining;
+
+        inBackground(
+                () -> {
+                    BodyCopies copies = BodyCopies.decode(response.copies());
+                    disk.store(answered.wanted(), copies);
+                    return copies.covered() > 0 ? BodyCopies.after(wanted, copies.covered()) : List.<MessageRange>of();
+                },
+                rest -> ask(from, rest));
+    }
+
+    /** Runs a step of the current attempt, and continues on the Raft thread. A failure ends the attempt. */
+    private void inBackground(Supplier<List<MessageRange>> step, Consumer<List<MessageRange>> next) {
+        env.background().execute(() -> {
+            Runnable continuation = () -> end("the node ran out of memory, or its log has failed");
+            try {
+                List<MessageRange> result = step.get();
+                continuation = () -> next.accept(result);
+            } catch (NoSpaceException full) {
+                continuation = () -> end(full.getMessage());
+            } finally {
+                env.raftThread().accept(continuation);
+            }
+        });
+    }
+
+    /** @param failure why bodies are still missing, or null if none is */
+    private void end(@Nullable String failure) {
+        attempting = false;
+        remaining = List.of();
+        endedAt = sampledTime.getAsLong();
+        pauseNanos = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, 2 * pauseNanos));
+        if (failure != null && pauseNanos == MAX_PAUSE_NANOS && !loggedFailure) {
+            loggedFailure = true;
+            LOG.error(
+                    "{} still lacks {} messages of its damaged files: {}. It keeps trying; see \"Damaged files\" in"
+                            + " server-launcher/docs/disaster-recovery.md",
+                    env.self().name(),
+                    log.damage().status().bodies(),
+                    failure);
+        }
+    }
+
+    /** Throws an IllegalArgumentException if this is a malformed message of a repair. Thread-safe. */
+    static void check(PeerMessage message) {
+        if (message instanceof BodyRequest request) {
+            BodyCopies.decodeRequest(request.messages());
+        } else if (message instanceof BodyResponse response) {
+            BodyCopies.decode(response.copies());
+        }
+    }
+
+    /** Answers a member, one request at a time. */
+    void onRequest(UUID from, BodyRequest wanted) {
+        if (!membership.isPeer(from) || !served.add(from)) {
+            return;
+        }
+        env.background().execute(() -> {
+            try {
+                var response = new BodyResponse(
+                        wanted.requestId(),
+                        disk.read(BodyCopies.decodeRequest(wanted.messages())).encode());
+                env.raftThread().accept(() -> membership.send(from, response));
+            } finally {
+                served.remove(from);
+            }
+        });
+    }
+}
