@@ -84,8 +84,8 @@ final class VoterReports {
     }
 
     private static void age(Peer peer, boolean up, long now) {
-        if (up && peer.down && now - peer.since > MemberReports.INTERVAL_NANOS) {
-            peer.report = null; // it may have restarted with other settings
+        if (up && peer.down && now - peer.since > MemberReports.INTERVAL_NANOS && !NO_OPTION.equals(peer.report)) {
+            peer.report = null; // it may have restarted without the option, which no report would say
             peer.since = now;
         } else if (up && now - peer.since >= UNSET_NANOS) {
             peer.report = NO_OPTION;

@@ -320,6 +320,27 @@ class VoterScenariosTest {
         assertThat(fleet.members()).hasSize(3);
     }
 
+    /** It would not join again by itself. When it resumes, the leader hears from it before it responds. */
+    @Test
+    @Tag("gate")
+    void aSilentMemberWithoutTheOptionIsNotRemovedAndVotesAgain() {
+        var fleet = new Fleet(1, 3, true);
+        SimulatedMember plain = fleet.create();
+        plain.voters = 0;
+        plain.begin = new Begin.Join(fleet.node(0).address);
+        fleet.start(plain);
+        fleet.awaitReady(List.of(plain));
+        plain.paused = true;
+        fleet.within(62, () -> fleet.voters().equals(LISTED));
+
+        fleet.scenario.network = (to, message) -> to != plain;
+        plain.paused = false;
+        fleet.advance(1);
+        fleet.scenario.network = (to, message) -> true;
+
+        fleet.within(10, () -> fleet.voters().contains(plain.name));
+    }
+
     @Test
     void aMemberWithoutTheOptionVotesAndTheLeaderWarnsOfOtherSettings() {
         var fleet = new Fleet(1, 3, true);
