@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -123,7 +124,11 @@ final class StandbysIT {
         double rate(int inFlight) throws Exception {
             RaftQueue<byte[]> queue = client.queue("orders", PayloadCodec.bytes());
             long start = System.nanoTime();
-            double rate = Load.run(inFlight, () -> System.nanoTime() - start < NANOS, () -> queue.sendAsync(PAYLOAD))
+            var first = new AtomicBoolean(true); // a pause must not leave a measurement without any call
+            double rate = Load.run(
+                            inFlight,
+                            () -> first.getAndSet(false) || System.nanoTime() - start < NANOS,
+                            () -> queue.sendAsync(PAYLOAD))
                     .perSecond();
             queue.purge();
             return rate;
