@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.Transport;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
@@ -48,6 +49,10 @@ class ScalingIT {
     static final class Application {
         public static void main(String[] args) throws Exception {
             try (RaftNode node = RaftNode.builder()
+                    .transport(
+                            "jgroups".equals(System.getenv("RAFTQUEUE_TRANSPORT"))
+                                    ? Transport.JGROUPS
+                                    : Transport.DIRECT)
                     .voters(3)
                     .id(args[0])
                     .raftAddress(args[1])
