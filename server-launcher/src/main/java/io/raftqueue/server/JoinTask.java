@@ -132,9 +132,8 @@ final class JoinTask implements Runnable {
                     return "it is not in a cluster yet";
                 }
             }
-            if (settings.voters() > 0
-                    && client.header(peer, "/readyz", "Raft-Address").isEmpty()) {
-                return "it is not in a cluster yet"; // it would hold the request until its deadline
+            if (settings.voters() > 0 && !isOtherMember(client.header(peer, "/readyz", "Raft-Address"))) {
+                return "it is this node, or not in a cluster yet"; // it would hold the request until its deadline
             }
             checkSameTransport();
             response = client.post(peer, "/join", settings.joinBody());
@@ -164,6 +163,11 @@ final class JoinTask implements Runnable {
                         response.detail() + "; pass the token with -token-file=FILE or in " + ClientCredentials.TOKEN);
             default -> response.detail();
         };
+    }
+
+    private boolean isOtherMember(Optional<String> raftAddress) {
+        return raftAddress.isPresent()
+                && !raftAddress.get().equals(settings.raft().toString());
     }
 
     /** Fails early, and also on a user's JGroups stack, where a node on the other transport only seems unreachable. */

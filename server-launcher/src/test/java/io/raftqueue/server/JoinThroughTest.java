@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
+import io.raftqueue.Role;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
@@ -15,12 +16,17 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** A member restarts with its -paddr flag and is removed before the launcher processes that flag. */
 @Timeout(60)
@@ -94,6 +100,40 @@ class JoinThroughTest {
                 recovered.awaitReady(TIMEOUT);
                 run(recovered, address, peer, true); // must not be told to discard its data for a leaderless cluster
             }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aStandbyStopsRetrying() throws Exception {
+        var peer = new HostPort("localhost", FreePorts.one());
+        List<HostPort> raft = Stream.generate(() -> new HostPort("localhost", FreePorts.one()))
+                .limit(4)
+                .toList();
+        List<RaftNode> nodes = new ArrayList<>();
+        try {
+            for (int i = 0; i < raft.size(); i++) {
+                var builder = RaftNode.builder()
+                        .id("node" + i)
+                        .directory(directory.resolve("node" + i))
+                        .raftAddress(raft.get(i).toString())
+                        .voters(3);
+                nodes.add((i == 0 ? builder.bootstrap() : builder.awaitJoin()).start());
+            }
+            try (HttpAdapter http =
+                    HttpAdapter.builder(nodes.get(0)).address(peer.toString()).start()) {
+                for (int i = 1; i < raft.size(); i++) {
+                    var flags = new Flags();
+                    new CommandLine(flags)
+                            .parseArgs(
+                                    "-voters=3", "-id=node" + i, "-raddr=" + raft.get(i), "-paddr=" + http.address());
+                    new JoinTask(Settings.of(flags, Map.of()), peer, nodes.get(i), false, Assertions::fail).run();
+                }
+            }
+            assertThat(nodes.get(3).status().role()).isEqualTo(Role.LEARNER);
+            assertThat(voters(nodes.get(0))).isEqualTo(3);
+        } finally {
+            nodes.forEach(RaftNode::close);
         }
     }
 
