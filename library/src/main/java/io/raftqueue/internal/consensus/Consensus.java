@@ -272,6 +272,17 @@ public final class Consensus {
         server.snapshotInstalled(snapshot);
     }
 
+    /**
+     * Commits a follower's entries that it had applied before it restarted. Otherwise it does so only when its leader has verified
+     * them, which a leader without those entries cannot.
+     */
+    public void recommit(long index, long now) {
+        server.now = now;
+        if (server.role != RaftRole.LEADER && index > server.commitIndex) {
+            server.followerLog.onKnownCommitted(Math.min(index, server.storage.durableIndex()));
+        }
+    }
+
     /** Reports that the follower has installed a snapshot with this index. */
     public void snapshotSent(UUID follower, long index, long now) {
         server.now = now;

@@ -131,6 +131,12 @@ final class FollowerLog {
         ackedDurable = Math.min(ackedDurable, from - 1);
     }
 
+    /** Committed entries match those of every leader (paper, 5.4.3). */
+    void onKnownCommitted(long index) {
+        verified = Math.max(verified, index);
+        onLeaderCommit(index);
+    }
+
     private void onLeaderCommit(long index) {
         leaderCommit = Math.max(leaderCommit, index);
         commit();

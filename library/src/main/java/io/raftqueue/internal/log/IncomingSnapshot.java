@@ -97,6 +97,20 @@ public final class IncomingSnapshot implements AutoCloseable {
         return offset;
     }
 
+    /** Whether the last write has found the disk full. The next one tries again. */
+    public synchronized boolean isDiskFull() {
+        return diskWasFull;
+    }
+
+    /** Returns the disk space that is available to this transfer: what is free, and what it has stored. */
+    public synchronized long capacity() {
+        try {
+            return parts.disk.usableBytes() + offset - pending.size();
+        } catch (IOException e) {
+            throw parts.gate.fail("checking the free space", e);
+        }
+    }
+
     public synchronized boolean complete() {
         return complete;
     }

@@ -342,6 +342,7 @@ final class LogComponents {
             disk.delete(SegmentSummary.fileName(segment));
         }
         damage.clearIfRepaired();
+        damage.clearIfRepaired();
         preallocation.preallocateAsync();
     }
 

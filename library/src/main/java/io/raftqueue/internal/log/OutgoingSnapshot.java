@@ -31,6 +31,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     private static final int MAX_POSITIONS = 512;
 
+    /** What a receiver stores for a record in addition: its header, and at most as much again in the file's table. */
+    private static final int RECORD_OVERHEAD = 2 * RecordFormat.HEADER_BYTES;
+
     /** The position of a frame: its first message and the number of preceding messages. */
     private record FramePosition(int range, long nextId, long messages) {}
 
@@ -59,6 +62,15 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private boolean last;
+
+    @GuardedBy("this")
+    private int measuredRanges;
+
+    @GuardedBy("this")
+    private long measuredInRange;
+
+    @GuardedBy("this")
+    private long measuredBytes;
 
     private volatile List<MessageRange> pinnedMessages;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -91,10 +103,15 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return file.snapshot().index();
     }
 
+    /** Returns the term of the entry at {@link #index}. */
+    public long term() {
+        return file.snapshot().term();
+    }
+
     /**
      * Whether the transfer is closed, possibly because the disk is nearly full. The last read may then be incomplete.
      */
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed.get();
     }
 
@@ -117,6 +134,34 @@ public final class OutgoingSnapshot implements AutoCloseable {
         } finally {
             parts.snapshots.release(index());
         }
+    }
+
+    /**
+     * Continues to measure the disk space that a receiver needs, by reading about {@code maxBytes} of messages. Returns that space
+     * after the last message; 0 before, and if the transfer is closed.
+     */
+    public synchronized long measure(long maxBytes) {
+        TransferFormat.Opening begun = opening;
+        if (begun == null || isClosed()) {
+            return 0;
+        }
+        for (long limit = measuredBytes + maxBytes; measuredRanges < ranges.size(); ) {
+            MessageRange range = ranges.get(measuredRanges);
+            byte[] record = measuredBytes >= limit
+                    ? null
+                    : parts.bodies.record(new MessageRange(
+                            range.queueUid(), range.firstId() + measuredInRange, range.count() - measuredInRange));
+            if (record == null) {
+                return 0;
+            }
+            measuredBytes += record.length + RECORD_OVERHEAD;
+            measuredInRange += CompactedFile.messagesIn(record);
+            if (measuredInRange == range.count()) {
+                measuredRanges++;
+                measuredInRange = 0;
+            }
+        }
+        return measuredBytes + begun.head().length + file.stateInFile().size() + begun.tail().length;
     }
 
     /** Copies the requested bytes that belong to the head of the stream or to the state. */

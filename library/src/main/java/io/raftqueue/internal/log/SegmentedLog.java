@@ -315,6 +315,29 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         reclaimer.discardBodies();
     }
 
+    /** Returns the last entry that is known to be committed, also from before the last start. */
+    public long committedIndex() {
+        return parts.watermark.committed();
+    }
+
+    /** Returns the least space that {@link #discardBodies} frees after a snapshot of this entry. */
+    public long discardableBytes(long snapshotIndex) {
+        Segment active = parts.segments.active();
+        long bytes = 0;
+        for (Segment segment : parts.segments.all()) {
+            bytes += segment != active && segment.lastIndex() < snapshotIndex ? segment.end() : 0;
+        }
+        return bytes
+                + parts.compacted.all().stream()
+                        .mapToLong(file -> file.segment.capacity)
+                        .sum();
+    }
+
+    /** Returns the free space that receiving and installing a snapshot needs beyond the snapshot's own size. */
+    public long spaceToInstall() {
+        return SegmentPreallocator.margin(parts.options.segmentBytes()) + missingSpareBytes();
+    }
+
     public MessageIndex messages() {
         return parts.messages;
     }
@@ -559,6 +582,19 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Whether this log replaces a damaged one, and {@link #finishRejoin} has not succeeded yet. Cheap and thread-safe. */
     public boolean isRejoining() {
         return rejoining;
+    }
+
+    /** Deletes the log that this one replaces, to make room. The rejoin continues. */
+    public void deleteDamagedLog() {
+        parts.snapshots.publishing.lock();
+        try {
+            gate.check();
+            RejoinFiles.deleteDamagedFiles(parts.disk);
+        } catch (IOException e) {
+            throw gate.fail("deleting the damaged log", e);
+        } finally {
+            parts.snapshots.publishing.unlock();
+        }
     }
 
     /** Deletes the damaged log and the {@link RejoinMarker}. Returns false if the disk is too full even for that. */

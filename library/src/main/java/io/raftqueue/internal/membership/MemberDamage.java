@@ -34,8 +34,11 @@ public final class MemberDamage {
         damagedAt.computeIfPresent(member, (same, at) -> now - at >= REPEAT_NANOS ? null : at);
     }
 
-    public boolean anotherVoterIsDamaged() {
-        return others().stream().anyMatch(member -> member.voter() && damagedAt.containsKey(member.incarnation()));
+    /** Whether a voter other than this node and the given member lacks bodies. */
+    public boolean isVoterDamagedBesides(UUID excepted) {
+        return others().stream()
+                .filter(member -> member.voter() && !member.incarnation().equals(excepted))
+                .anyMatch(member -> damagedAt.containsKey(member.incarnation()));
     }
 
     /** Whether every member is known to run a release that repairs. */

@@ -344,6 +344,8 @@ public sealed interface PeerMessage {
             PeerMessage carried = text.equals(Damaged.TEXT) ? new Damaged() : MemberReport.parse(text);
             carried = carried != null ? carried : VoterReport.parse(text);
             carried = carried != null ? carried : LeaderReport.parse(text);
+            carried = carried != null ? carried : SpaceRequest.parse(text);
+            carried = carried != null ? carried : SpaceReport.parse(text);
             return carried != null ? carried : Objects.requireNonNullElse(MemberState.parse(text), response);
         }
     }
@@ -489,6 +491,50 @@ public sealed interface PeerMessage {
         @Override
         public String text() {
             return TEXT;
+        }
+    }
+
+    /** Tells the leader that the sender lacks the disk space to catch up, and requests a {@link SpaceReport}. */
+    record SpaceRequest() implements Untagged {
+        private static final String TEXT = "out of space";
+
+        @Override
+        public String text() {
+            return TEXT;
+        }
+
+        private static @Nullable SpaceRequest parse(String text) {
+            return text.equals(TEXT) ? new SpaceRequest() : null;
+        }
+    }
+
+    /**
+     * The leader's response to a {@link SpaceRequest}. Later releases may append fields, which this one skips.
+     *
+     * @param index the last entry of the snapshot that is being sent, or 0 if there is none
+     * @param term the term of that entry
+     * @param bytes the disk space that the snapshot takes with its messages, or 0 while it is not known
+     * @param mayDelete whether the cluster can spare the receiver's old files
+     */
+    record SpaceReport(long index, long term, long bytes, boolean mayDelete) implements Untagged {
+        private static final String NUMBER = "(0|[1-9]\\d{0,17})";
+        private static final Pattern TEXT = Pattern.compile(
+                "snapshot=" + NUMBER + " term=" + NUMBER + " bytes=" + NUMBER + " delete=(true|false)( .*)?");
+
+        @Override
+        public String text() {
+            return "snapshot=" + index + " term=" + term + " bytes=" + bytes + " delete=" + mayDelete;
+        }
+
+        private static @Nullable SpaceReport parse(String text) {
+            Matcher fields = TEXT.matcher(text);
+            return fields.matches()
+                    ? new SpaceReport(
+                            Long.parseLong(fields.group(1)),
+                            Long.parseLong(fields.group(2)),
+                            Long.parseLong(fields.group(3)),
+                            Boolean.parseBoolean(fields.group(4)))
+                    : null;
         }
     }
 

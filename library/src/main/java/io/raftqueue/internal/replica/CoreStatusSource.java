@@ -190,6 +190,11 @@ final class CoreStatusSource implements StatusSource {
     }
 
     @Override
+    public @Nullable String transferShortage() {
+        return core.transferSpace.shortage();
+    }
+
+    @Override
     public LatencyHistogram commitLatency() {
         return core.commitLatency;
     }

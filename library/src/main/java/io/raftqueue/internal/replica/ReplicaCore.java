@@ -72,6 +72,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     final LogSync sync;
     final SnapshotSchedule snapshots;
     final SnapshotTransfers transfers;
+    final TransferSpace transferSpace;
     final Verification verification;
     final RepairWaits repairWaits;
     final LatencyHistogram commitLatency = new LatencyHistogram();
@@ -123,7 +124,9 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
                 new LaggingMembers(self, consensus, membership.health()),
                 this::now);
         this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
-        this.transfers = new SnapshotTransfers(env, consensus, membership, this::onSnapshotInstalled, epoch << 16);
+        this.transferSpace = new TransferSpace(env, consensus, membership, state, snapshots);
+        this.transfers = new SnapshotTransfers(
+                env, consensus, membership, transferSpace, this::onSnapshotInstalled, epoch << 16);
         this.verification = new Verification(env);
         this.repairs = new Repairs(env, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);
         this.repairWaits = new RepairWaits(log.damage(), state, session);
@@ -346,6 +349,10 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
             repairs.onResponse(from, response);
         } else if (message instanceof SnapshotProgress p) {
             transfers.onProgress(from, p, now);
+        } else if (message instanceof PeerMessage.SpaceRequest) {
+            transfers.onSpaceRequest(from);
+        } else if (message instanceof PeerMessage.SpaceReport report) {
+            transferSpace.onReport(from, report);
         }
     }
 

@@ -15,6 +15,7 @@ import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
+import io.raftqueue.internal.net.PeerMessage.SpaceReport;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import java.util.ArrayList;
@@ -50,6 +51,9 @@ final class SnapshotTransfers {
      */
     private static final long STALLED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** How much of a snapshot one step of measuring its size reads. */
+    private static final long MEASURED_BYTES = 8 << 20;
+
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final class Outgoing {
@@ -80,6 +84,10 @@ final class SnapshotTransfers {
         long progressAt;
         long pausedUntil;
         int reads;
+        /** Whether the receiver has run out of space, and waits for {@link #diskBytes}. */
+        boolean measuring;
+        /** The disk space that the snapshot takes, or 0 until it is measured. */
+        long diskBytes;
 
         Outgoing(long id, OutgoingSnapshot source, long term, long now) {
             this.id = id;
@@ -102,17 +110,18 @@ final class SnapshotTransfers {
         }
     }
 
-    private record Incoming(UUID leader, long transferId, IncomingSnapshot receiver) {}
+    private record Incoming(UUID leader, long transferId, long index, IncomingSnapshot receiver) {}
 
     /** The receiver's state after a chunk. The Raft thread cannot ask for it, because it would wait for the next write. */
-    private record Written(long nextOffset, boolean complete) {
-        static final Written FAILED = new Written(-1, false);
+    private record Written(long nextOffset, boolean complete, boolean diskFull, long capacity) {
+        static final Written FAILED = new Written(-1, false, false, 0);
     }
 
     private final Environment env;
     private final SegmentedLog log;
     private final Consensus consensus;
     private final Membership membership;
+    private final TransferSpace space;
     private final Consumer<StoredSnapshot> onInstalled;
     private final Map<UUID, Outgoing> outgoing = new LinkedHashMap<>();
     private final TransferThrottle throttle = new TransferThrottle();
@@ -132,12 +141,14 @@ final class SnapshotTransfers {
             Environment env,
             Consensus consensus,
             Membership membership,
+            TransferSpace space,
             Consumer<StoredSnapshot> onInstalled,
             long firstId) {
         this.env = env;
         this.log = env.log();
         this.consensus = consensus;
         this.membership = membership;
+        this.space = space;
         this.onInstalled = onInstalled;
         this.nextId = firstId;
     }
@@ -280,6 +291,50 @@ final class SnapshotTransfers {
         transfer.activeAt = now; // the chunks in flight were queued behind the acknowledged one
     }
 
+    /**
+     * Tells a follower that is out of disk space how large its snapshot is, and whether it may delete its old files. Those must not
+     * be the last intact copy of anything, and its previous incarnation, if any, must be removed for good.
+     */
+    void onSpaceRequest(UUID follower) {
+        if (consensus.role() != RaftRole.LEADER || consensus.member(follower) == null) {
+            return;
+        }
+        boolean mayDelete = consensus.configurationCommitted()
+                && membership.damage().allSupportRepair()
+                && !log.damage().status().exists()
+                && !membership.damage().isVoterDamagedBesides(follower);
+        Outgoing transfer = outgoing.get(follower);
+        if (transfer == null) {
+            membership.send(follower, new SpaceReport(0, 0, 0, mayDelete));
+            return;
+        }
+        transfer.measuring = transfer.diskBytes == 0;
+        membership.send(
+                follower,
+                new SpaceReport(transfer.source.index(), transfer.source.term(), transfer.diskBytes, mayDelete));
+    }
+
+    /** Reads a further part of the messages, because only their bodies tell their sizes. The transfer does not time out meanwhile. */
+    private void measure(Outgoing transfer, long now) {
+        transfer.reads++;
+        transfer.pausedUntil = windowPerTransfer() < 1 ? now + MAX_PAUSE_NANOS : now;
+        env.background().execute(() -> {
+            long bytes;
+            try {
+                bytes = transfer.source.measure(MEASURED_BYTES);
+            } catch (MissingBodiesException missing) {
+                env.raftThread().accept(() -> transfer.reads--);
+                return; // it continues after the repair, or the transfer times out
+            }
+            env.raftThread().accept(() -> {
+                transfer.reads--;
+                transfer.diskBytes = bytes;
+                transfer.measuring = bytes == 0 && !transfer.source.isClosed();
+                transfer.progressAt = transfer.source.isClosed() ? transfer.progressAt : now;
+            });
+        });
+    }
+
     /** Handles a chunk from the leader. */
     void onChunk(UUID leader, SnapshotChunk chunk, long now) {
         if (writes >= TransferThrottle.MAX_WINDOW) {
@@ -304,7 +359,7 @@ final class SnapshotTransfers {
             if (current != null) {
                 current.receiver().close();
             }
-            current = new Incoming(leader, chunk.transferId(), log.receiveSnapshot());
+            current = new Incoming(leader, chunk.transferId(), chunk.index(), log.receiveSnapshot());
             incoming = current;
         }
         Incoming into = current;
@@ -314,7 +369,11 @@ final class SnapshotTransfers {
             Written result = Written.FAILED;
             try {
                 long next = into.receiver().write(chunk.offset(), chunk.bytes());
-                result = new Written(next, into.receiver().complete());
+                result = new Written(
+                        next,
+                        into.receiver().complete(),
+                        into.receiver().isDiskFull(),
+                        into.receiver().capacity());
             } finally {
                 Written written = result;
                 env.raftThread().accept(() -> onChunkWritten(into, written));
@@ -330,23 +389,27 @@ final class SnapshotTransfers {
         }
         if (next < 0) {
             abort(from);
-        } else if (written.complete()) {
-            install(from, next);
+            return;
+        }
+        space.onWritten(from.index(), written.diskFull(), written.capacity());
+        if (written.complete() && !space.isDeleting()) { // otherwise the leader's next resend installs it
+            install(from, written);
         } else {
             membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, false));
         }
     }
 
-    private void install(Incoming from, long next) {
+    private void install(Incoming from, Written written) {
         try {
             StoredSnapshot snapshot = from.receiver().install();
             incoming = null;
             if (snapshot != null) {
                 onInstalled.accept(snapshot);
             }
-            membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, true));
+            membership.send(from.leader(), new SnapshotProgress(from.transferId(), written.nextOffset(), true));
         } catch (NoSpaceException full) {
             LOG.warn("a received snapshot was not installed: {}", full.getMessage());
+            space.onWritten(from.index(), true, written.capacity());
             abort(from);
         }
     }
@@ -365,6 +428,7 @@ final class SnapshotTransfers {
     }
 
     void tick(long now) {
+        space.tick(now);
         throttle.tick(!outgoing.isEmpty(), now);
         for (Map.Entry<UUID, Outgoing> e : List.copyOf(outgoing.entrySet())) {
             Outgoing transfer = e.getValue();
@@ -380,6 +444,9 @@ final class SnapshotTransfers {
                     transfer.restartAt(transfer.offset);
                 }
                 fillWindow(e.getKey(), transfer, now);
+                if (transfer.measuring && transfer.reads == 0 && now - transfer.pausedUntil >= 0) {
+                    measure(transfer, now);
+                }
             }
         }
         Incoming abandoned = incoming;

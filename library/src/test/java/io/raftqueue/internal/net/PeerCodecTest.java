@@ -55,6 +55,8 @@ public class PeerCodecTest {
     private static final Envelope VOTERS = from(new PeerMessage.VoterReport(3, true));
     private static final Envelope LEADER =
             from(new PeerMessage.LeaderReport(7, 12, List.of("b", "c"), true, false, 99, "a was demoted"));
+    private static final Envelope SPACE_REQUEST = from(new PeerMessage.SpaceRequest());
+    private static final Envelope SPACE = from(new PeerMessage.SpaceReport(12, 7, 5_000, true));
     private static final Envelope DAMAGED = from(new PeerMessage.Damaged());
 
     static Envelope from(PeerMessage message) {
@@ -165,6 +167,15 @@ public class PeerCodecTest {
     }
 
     @Test
+    void messagesAboutSpaceAreEncodedLikeAReport() {
+        String report = "snapshot=12 term=7 bytes=5000 delete=true";
+        assertThat(PeerCodec.encode(SPACE_REQUEST)).isEqualTo(untagged("out of space"));
+        assertThat(PeerCodec.decode(untagged("out of space"))).isEqualTo(SPACE_REQUEST);
+        assertThat(PeerCodec.encode(SPACE)).isEqualTo(untagged(report));
+        assertThat(PeerCodec.decode(untagged(report + " zone=b"))).isEqualTo(SPACE);
+    }
+
+    @Test
     void damageIsEncodedLikeAReport() {
         byte[] bytes = PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "damaged")));
         assertThat(PeerCodec.encode(DAMAGED)).isEqualTo(bytes);
@@ -173,7 +184,9 @@ public class PeerCodecTest {
 
     @Test
     void everyMessageIsPinned() {
-        assertThat(Stream.concat(all().values().stream(), Stream.of(REPORT, STATE, VOTERS, LEADER, DAMAGED))
+        assertThat(Stream.concat(
+                                all().values().stream(),
+                                Stream.of(REPORT, STATE, VOTERS, LEADER, SPACE_REQUEST, SPACE, DAMAGED))
                         .<Class<?>>map(envelope -> envelope.message().getClass()))
                 .containsAll(Stream.of(PeerMessage.class, PeerMessage.Untagged.class)
                         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))

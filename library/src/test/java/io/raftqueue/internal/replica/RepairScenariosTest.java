@@ -93,7 +93,7 @@ class RepairScenariosTest {
         scenario.network = (to, message) -> !(message instanceof BodyResponse);
         flip(follower, 1);
         awaitDamage(follower);
-        scenario.within(5, leader.core.membership.damage()::anotherVoterIsDamaged);
+        scenario.within(5, () -> leader.core.membership.damage().isVoterDamagedBesides(leader.incarnation()));
 
         CompletableFuture<Result> impatient = scenario.submit(follower, new Command.Take(QUEUE, 1), 2);
         CompletableFuture<Result> lease =
@@ -113,7 +113,7 @@ class RepairScenariosTest {
         scenario.network = (to, message) -> true;
         assertThat(((Result.Leased) scenario.awaitResult(lease)).firstId()).isOne();
         assertHeals(follower);
-        scenario.within(10, () -> !leader.core.membership.damage().anotherVoterIsDamaged());
+        scenario.within(10, () -> !leader.core.membership.damage().isVoterDamagedBesides(leader.incarnation()));
     }
 
     @Test

@@ -89,6 +89,10 @@ final class Readiness {
                     "stalled for " + TimeText.rounded(stallMillis)
                             + ": the disk is not responding, or the machine is overloaded");
         }
+        String shortage = source.transferShortage();
+        if (shortage != null && f.leadership().leader() != null) {
+            return new NotReady(ErrorCode.STORAGE_FULL, shortage);
+        }
         NotReady reason = nonVoterReason(f);
         if (reason != null) {
             return reason;
@@ -100,6 +104,11 @@ final class Readiness {
                             + (f.cluster().joinProblem() == null
                                     ? ""
                                     : "; " + f.cluster().joinProblem()));
+        }
+        if (source.damage().status().discardedBefore() > 0) {
+            return new NotReady(
+                    ErrorCode.CATCHING_UP,
+                    "catching up: this node has deleted its messages to make room for a snapshot, and receives them again");
         }
         if (source.isMoving()) {
             return new NotReady(

@@ -55,6 +55,10 @@ public interface StatusSource {
     /** When the last verification of the files was complete, in milliseconds since the epoch; 0 if none was. */
     long verifiedAtMillis();
 
+    /** Returns why the snapshot that this node needs does not fit on its disk, with the remedy; otherwise null. Thread-safe. */
+    @Nullable
+    String transferShortage();
+
     LatencyHistogram commitLatency();
 
     LatencyHistogram fsyncLatency();

@@ -1,0 +1,108 @@
+package io.raftqueue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.log.disk.SmallDisk;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a follower that returns to a backlog which fills more than half of each member's real file system. */
+@Tag("machine")
+@Timeout(600)
+class HalfFullFollowerTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final int DISK_MEGABYTES = 400;
+    private static final int MESSAGE_BYTES = 500_000;
+    private static final int BACKLOG = 440;
+
+    @TempDir
+    Path directory;
+
+    private final List<SmallDisk> disks = new ArrayList<>();
+    private final RaftNode[] nodes = new RaftNode[3];
+    private final String[] members = IntStream.range(0, 3)
+            .mapToObj(i -> "n" + i + "=127.0.0.1:" + FreePorts.one())
+            .toArray(String[]::new);
+
+    @AfterEach
+    void stop() throws IOException {
+        for (int i = 0; i < disks.size(); i++) {
+            if (nodes[i] != null) {
+                nodes[i].close();
+            }
+            disks.get(i).close();
+        }
+    }
+
+    private void start(int node) {
+        nodes[node] = RaftNode.builder()
+                .id("n" + node)
+                .directory(disks.get(node).mountPoint().resolve("data"))
+                .members(members)
+                .electionTimeout(Duration.ofSeconds(3))
+                .timeout(PATIENCE)
+                .jmx(false)
+                .start();
+    }
+
+    private RaftQueue<byte[]> queue(int node, String name) {
+        return nodes[node].queue(name, PayloadCodec.bytes());
+    }
+
+    private static byte[] message(int number) {
+        byte[] bytes = new byte[MESSAGE_BYTES];
+        Arrays.fill(bytes, (byte) number);
+        return bytes;
+    }
+
+    @Test
+    void followerCatchesUpWithoutASecondCopy() throws Exception {
+        for (int i = 0; i < nodes.length; i++) {
+            try {
+                disks.add(SmallDisk.mount(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), DISK_MEGABYTES));
+            } catch (IOException e) {
+                Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
+            }
+            start(i);
+        }
+        for (int i = 0; i < BACKLOG; i++) {
+            queue(0, "backlog").send(message(i));
+        }
+        assertThat(queue(2, "backlog").size()).isEqualTo(BACKLOG);
+        nodes[2].close();
+        for (int i = 0; i < 300; i++) { // more than the others can retain
+            await().atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .ignoreException(StorageFullException.class)
+                    .untilAsserted(() -> queue(0, "traffic").send(message(0)));
+            assertThat(queue(0, "traffic").poll()).isNotNull();
+        }
+
+        try (var lines = new LoggedLines("io.raftqueue.internal.replica.TransferSpace")) {
+            start(2);
+            nodes[2].awaitReady(PATIENCE);
+            assertThat(lines.drain()).anyMatch(line -> line.contains("to make room for a snapshot"));
+        }
+
+        for (int i = 0; i < BACKLOG; i++) {
+            assertThat(Arrays.equals(queue(2, "backlog").poll(), message(i)))
+                    .as("message %d", i)
+                    .isTrue();
+        }
+    }
+}

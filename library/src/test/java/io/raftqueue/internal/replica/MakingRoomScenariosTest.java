@@ -1,0 +1,224 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.MessageCodec;
+import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.replica.status.PublishedStatus;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests a follower whose disk cannot hold a received snapshot beside its own copy of the backlog. */
+@Tag("deterministic")
+class MakingRoomScenariosTest {
+    private static final String BACKLOG = "backlog";
+    private static final int BYTES = 100_000;
+
+    private NodeScenario scenario;
+    private SimulatedMember leader;
+    private SimulatedMember lagging;
+    private SimulatedMember third;
+    private int messages;
+
+    private static byte[] payload(int number) {
+        byte[] payload = new byte[BYTES];
+        Arrays.fill(payload, (byte) number);
+        return payload;
+    }
+
+    private void send(int count) {
+        for (int i = 0; i < count; i++) {
+            var body = new MessageBody(payload(++messages), "", Map.of(), 0, null);
+            scenario.awaitResult(scenario.submit(leader, new Command.Send(BACKLOG, body), 60));
+        }
+    }
+
+    private void startCluster() {
+        scenario = new NodeScenario(3);
+        scenario.nodes.promises = new Promises(scenario.nodes);
+        leader = scenario.leader();
+        lagging = scenario.followers().get(0);
+        third = scenario.followers().get(1);
+        messages = 0;
+        send(12);
+        scenario.advance(4); // until the follower has recorded the commit
+    }
+
+    /** Leaves the follower with room for four more messages, and lets it miss entries that the leader then deletes. */
+    private void fallBehind(int missedMessages) {
+        long held = lagging.core.log.lastIndex();
+        scenario.nodes.crash(lagging, false);
+        lagging.disk = lagging.disk.killed(); // the kernel writes its cache back meanwhile
+        lagging.disk.capacity(lagging.disk.used() + 4 * BYTES);
+        send(missedMessages);
+        for (int i = 0; i < 3; i++) {
+            var body = new MessageBody(payload(0), "", Map.of(), 0, null);
+            scenario.awaitResult(scenario.submit(leader, new Command.Send("traffic", body), 60));
+            scenario.awaitResult(scenario.submit(leader, new Command.Take("traffic", 1), 60));
+        }
+        leader.core.snapshots.take();
+        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+    }
+
+    private boolean hasCaughtUp() {
+        return lagging.up
+                && lagging.core.state().appliedIndex() >= leader.core.log.snapshotIndex()
+                && !lagging.core.log.isRejoining()
+                && !lagging.core.isDamaged();
+    }
+
+    private void assertHoldsBodies(int count) {
+        long uid = lagging.core.stateWatcher.of(BACKLOG).uid();
+        for (int id = 1; id <= count; id++) {
+            assertThat(MessageCodec.decode(lagging.core.log.body(uid, id)).payload())
+                    .isEqualTo(payload(id));
+        }
+    }
+
+    private void assertCatchesUp() {
+        scenario.within(90, this::hasCaughtUp);
+        assertHoldsBodies(messages);
+        assertThat(scenario.nodes.violations).isEmpty();
+    }
+
+    private List<String> notReady() {
+        var published = new PublishedStatus(new CoreStatusSource(lagging.core));
+        published.publish(lagging.now(), true);
+        NodeStatus status = published.status();
+        return status.notReady();
+    }
+
+    private void assertDeletesNothing(String reason) {
+        for (int second = 0; second < 45; second++) {
+            scenario.advance(1);
+            assertThat(lagging.core.isDamaged()).isFalse();
+            assertThat(second < 5 || notReady().get(0).contains(reason))
+                    .as("%s after %d s", notReady(), second)
+                    .isTrue();
+        }
+        assertHoldsBodies(12);
+    }
+
+    @Test
+    void followerReplacesItsCopyAndKeepsItsIdentity() {
+        startCluster();
+        UUID incarnation = lagging.incarnation();
+        fallBehind(1);
+        lagging.start();
+        scenario.within(10, lagging.core::isDamaged);
+        assertThat(notReady()).singleElement().asString().contains("has deleted its messages");
+        assertCatchesUp();
+        assertThat(lagging.incarnation()).isEqualTo(incarnation);
+    }
+
+    @Test
+    @Tag("gate")
+    void followerDeletesNothingIfOneCopyDoesNotFit() {
+        startCluster();
+        fallBehind(24);
+        lagging.start();
+        assertDeletesNothing("needs 4 MiB");
+
+        lagging.disk.capacity(Long.MAX_VALUE / 4);
+        assertCatchesUp();
+        scenario.step();
+        assertThat(notReady()).noneMatch(reason -> reason.contains("disk"));
+    }
+
+    @Test
+    @Tag("gate")
+    void followerWaitsWhileAnotherVoterIsDamaged() {
+        startCluster();
+        fallBehind(1);
+        scenario.nodes.interceptor = e ->
+                e.message() instanceof PeerMessage.MemberReport && e.senderId().equals(third.name)
+                        ? new PeerMessage.Envelope(
+                                e.clusterId(),
+                                e.sender(),
+                                e.senderId(),
+                                e.senderAddress(),
+                                e.target(),
+                                new PeerMessage.Damaged())
+                        : e;
+        scenario.advance(2);
+        lagging.start();
+        assertDeletesNothing("no other voter is damaged");
+
+        scenario.nodes.interceptor = e -> e;
+        assertCatchesUp();
+    }
+
+    @Test
+    @Tag("gate")
+    void followerWaitsWhileAMemberRunsAnOlderRelease() {
+        scenario = new NodeScenario(3);
+        leader = scenario.leader();
+        lagging = scenario.followers().get(0);
+        third = scenario.followers().get(1);
+        third.formatLevel = CommandCodec.LEVEL_10;
+        third.sendsReports = false;
+        scenario.advance(1);
+        send(12);
+        scenario.advance(4);
+        fallBehind(1);
+        lagging.start();
+        assertDeletesNothing("all members are upgraded");
+    }
+
+    @Test
+    void rejoiningMemberDeletesItsDamagedLogIfItNeedsTheSpace() {
+        startCluster();
+        fallBehind(1);
+        StartupDamage.MISSING_VOTE.apply(lagging.disk);
+        scenario.nodes.start(lagging);
+        assertCatchesUp();
+    }
+
+    @Test
+    @Tag("gate")
+    void rejoiningMemberKeepsItsDamagedLogUntilItsRemovalIsCommitted() {
+        startCluster();
+        fallBehind(1);
+        StartupDamage.MISSING_VOTE.apply(lagging.disk);
+        scenario.network = (to, message) -> to != third || !message.isBulk();
+        scenario.nodes.start(lagging);
+        scenario.advance(15);
+        assertThat(notReady().get(0)).contains("the disk is too small");
+        assertThat(lagging.disk.list()).contains("damaged-log-000000000001.seg");
+
+        scenario.network = (to, message) -> true;
+        assertCatchesUp();
+    }
+
+    @Test
+    @Tag("slow")
+    void crashAtEveryStepForgetsNothing() {
+        for (var fault : List.of(SimulatedDisk.Fault.POWER_CUT, SimulatedDisk.Fault.IO_ERROR)) {
+            int operation = 1;
+            while (crashesAt(operation, fault)) {
+                scenario.nodes.start(lagging);
+                assertCatchesUp();
+                operation++;
+            }
+            assertThat(operation).isGreaterThan(50);
+        }
+    }
+
+    private boolean crashesAt(int operation, SimulatedDisk.Fault fault) {
+        startCluster();
+        fallBehind(1);
+        lagging.start();
+        lagging.disk.faultIn(operation, fault);
+        scenario.within(90, () -> !lagging.up || hasCaughtUp());
+        return !lagging.up;
+    }
+}
