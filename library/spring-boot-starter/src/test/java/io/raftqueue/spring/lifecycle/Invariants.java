@@ -1,5 +1,6 @@
 package io.raftqueue.spring.lifecycle;
 
+import io.raftqueue.StorageFullException;
 import io.raftqueue.spring.lifecycle.Journal.Line;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.TreeMap;
  *   <li>A graceful event costs nothing: no delivery is counted as failed, no finished job runs again, and a long job resumes from
  *       its last progress. A kill excuses this for the messages that the killed process may have held.
  *   <li>No job runs twice at once, and the jobs of a group run one at a time, in order.
- *   <li>While two instances run, no send fails.
+ *   <li>While two instances run, no send fails, except that a leader with a full disk refuses sends until it has handed over.
  *   <li>Every confirmed message ends as done or, after a kill, as a dead letter. An event must arrive if, throughout its send, all
  *       running instances want it, or the most recently started one is ready and wants it.
  * </ul>
@@ -132,7 +133,10 @@ final class Invariants {
             }
             case SEND_FAILED -> {
                 beingSent.remove(message);
-                require(!message.hadMajority, "a send failed although a majority ran", line);
+                require(
+                        !message.hadMajority || isRefusedByFullDisk(line),
+                        "a send failed although a majority ran",
+                        line);
             }
             case RUNNING -> onDelivery(line, message);
             case RESUMED -> onResumption(line, message);
@@ -151,6 +155,10 @@ final class Invariants {
             }
             default -> throw new IllegalArgumentException(line.toString());
         }
+    }
+
+    private boolean isRefusedByFullDisk(Line failure) {
+        return event.equals(Event.FULL_DISK.name()) && failure.value().startsWith(StorageFullException.class.getName());
     }
 
     private void onDelivery(Line line, Message message) {
