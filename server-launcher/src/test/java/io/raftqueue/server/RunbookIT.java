@@ -110,9 +110,7 @@ class RunbookIT {
         }
     }
 
-    /**
-     * A node with a damaged log is restarted with an empty directory while a majority of the other nodes is running.
-     */
+    /** A node with a damaged log exits while there is no leader, and rejoins by itself once there is one. */
     @Test
     void recoversFromDamagedLog() throws Exception {
         backUp(0);
@@ -123,12 +121,12 @@ class RunbookIT {
         start(0);
         assertThat(cluster.node(0).awaitExit()).isEqualTo(1);
         assertThat(String.join("\n", cluster.node(0).err()))
-                .contains("If a majority of the other nodes runs, start this node with an empty one")
+                .contains("start the other members, and then this one again")
                 .contains("an older copy would lose")
                 .doesNotContain("from a backup");
 
         start(2);
-        Processes.delete(cluster.directory(0));
+        awaitReady(2);
         start(0);
 
         assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);

@@ -66,7 +66,7 @@ final class DamagedStart implements PeerPort.Listener {
             RejoinMarker earlier = directory.rejoinMarker();
             String ownAddress = storedAddress == null && earlier != null ? earlier.ownAddress() : storedAddress;
             if (ownAddress == null) {
-                throw failure("It cannot rejoin by itself, because its Raft address is lost too: specify it");
+                throw failure("The node cannot rejoin by itself, because its Raft address is lost too: specify it");
             }
             LOG.warn(
                     "{}: {}; looking for a leader, to get a new copy",
@@ -74,8 +74,9 @@ final class DamagedStart implements PeerPort.Listener {
                     damage.finding());
             String leader = findLeader(directory, choice.resolve(DataDirectory.transportOf(disk)), ownAddress);
             if (leader == null) {
-                throw failure("It would rejoin by itself, but no leader of a cluster with this member has responded:"
-                        + " start the other members, and then this one again");
+                throw failure(
+                        "The node would rejoin by itself, but no leader of a cluster with this member has responded:"
+                                + " start the other members, and then this one again");
             }
             directory.beginRejoin(leader, ownAddress);
             LOG.warn(
@@ -93,7 +94,12 @@ final class DamagedStart implements PeerPort.Listener {
     }
 
     private NodeFailedException failure(String reason) {
-        return new NodeFailedException("not started: " + damage.getMessage() + ". " + reason, damage);
+        return new NodeFailedException(
+                "not started: " + damage.finding() + ". Nothing in it was changed. " + reason
+                        + ". Keep this directory: an older copy would lose what was acknowledged since. On a single node,"
+                        + " \"queue export\" saves the messages that are intact; see also \"A directory does not open\" in"
+                        + " server-launcher/docs/troubleshooting.md",
+                damage);
     }
 
     /** Returns null if the log's last configuration is unreadable too. */
