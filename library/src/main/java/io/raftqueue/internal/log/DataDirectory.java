@@ -2,6 +2,7 @@ package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
+import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -116,6 +117,8 @@ public final class DataDirectory implements AutoCloseable {
                     DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids, transportCheck));
             opened = true;
             return new DataDirectory(disk, identity);
+        } catch (DiskFullException e) {
+            throw noSpace(disk, e);
         } catch (IOException e) {
             throw new LogFailedException("cannot open data directory " + disk.path() + ": " + e, e);
         } finally {
@@ -123,6 +126,13 @@ public final class DataDirectory implements AutoCloseable {
                 disk.close();
             }
         }
+    }
+
+    private static NoSpaceException noSpace(DiskDirectory disk, DiskFullException full) {
+        return new NoSpaceException(
+                "cannot open data directory " + disk.path() + ": not enough disk space (" + full.getMessage()
+                        + "); free some space and restart",
+                full);
     }
 
     private static IdentityFile openLocked(
@@ -312,6 +322,8 @@ public final class DataDirectory implements AutoCloseable {
                 RejoinFiles.begin(disk, marker);
                 return marker;
             });
+        } catch (DiskFullException e) {
+            throw noSpace(disk, e);
         } catch (IOException e) {
             throw new LogFailedException("cannot write " + disk.path() + "/" + RejoinMarker.NAME + ": " + e, e);
         }

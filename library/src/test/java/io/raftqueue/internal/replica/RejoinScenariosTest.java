@@ -77,6 +77,30 @@ class RejoinScenariosTest {
     }
 
     @Test
+    void standbyFinishesItsRejoinWithoutVoting() {
+        startCluster(3);
+        for (SimulatedMember member : scenario.nodes.members) {
+            scenario.nodes.crash(member, false);
+            member.voters = 3;
+            scenario.nodes.start(member);
+        }
+        var standby = new SimulatedMember(scenario.nodes, 3, "node3", victim.begin);
+        standby.voters = 3;
+        scenario.nodes.members.add(standby);
+        scenario.nodes.start(standby);
+        scenario.within(30, () -> standby.core.state().appliedIndex() > MESSAGES);
+        UUID damaged = standby.incarnation();
+
+        damage(standby, StartupDamage.MISSING_VOTE);
+        scenario.nodes.start(standby);
+        scenario.within(30, () -> standby.up && !standby.core.log.isRejoining());
+
+        assertThat(standby.incarnation()).isNotEqualTo(damaged);
+        assertThat(standby.core.consensus.member(standby.incarnation()).voter()).isFalse();
+        assertThat(standby.disk.list()).noneMatch(name -> name.startsWith("damaged-"));
+    }
+
+    @Test
     void removedMemberThatWaitsToBeAddedStaysOut() {
         startCluster(3);
         victim.begin = new Begin.AwaitJoin();

@@ -12,6 +12,7 @@ import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.MissingBodiesException;
+import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.LeaderSearch;
@@ -267,8 +268,12 @@ final class SimulatedMember extends NoOpEvents {
             search.ask((to, hello) -> nodes.send(this, to, hello));
             return;
         }
-        if (search.leaderAddress() != null) {
-            directory.beginRejoin(search.leaderAddress(), address);
+        try {
+            if (search.leaderAddress() != null) {
+                directory.beginRejoin(search.leaderAddress(), address);
+            }
+        } catch (NoSpaceException full) {
+            nodes.log(() -> name + " does not start: " + full.getMessage());
         }
         search = null;
         directory.close();
