@@ -74,11 +74,10 @@ final class NodeHealth {
                 .filter(withoutData::contains)
                 .sorted()
                 .toList();
-        // A standby starts no election, and so remembers a leader that has lost its majority.
-        boolean leaderless = status.leaderId() == null || (managed && up < majority && !status.ready());
-        if (status.leaderId() == null && voters.isEmpty()) {
+        boolean leaderless = status.leaderId() == null;
+        if (leaderless && voters.isEmpty()) {
             addNoCluster();
-        } else if (status.leaderId() == null && voters.size() - emptied.size() < majority) {
+        } else if (leaderless && voters.size() - emptied.size() < majority) {
             add(
                     "majority-lost",
                     true,

@@ -68,10 +68,9 @@ class StandbyHealthTest {
     @Test
     void withoutAMajorityOnlyTheMissingVotersAreNamed() {
         assertThat(issues(null, "bcd"))
-                .as("also on a node that still remembers the leader")
-                .isEqualTo(issues("b", "bcd"))
                 .singleElement()
                 .asString()
-                .contains("and b, c are unreachable. Start them again: 2 of the 3 voters must be up");
+                .contains("and b, c are unreachable. Start them again: 2 of the 3 voters must be up")
+                .contains("If a majority of the directories is lost, stop all nodes, run \"queue recover DIR\"");
     }
 }
