@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
 
 /** Runs the properties of the page on scaling. Loopback addresses stand for its host names. */
 @Tag("slow")
@@ -106,15 +108,23 @@ class ScalingTest {
     }
 
     @Test
-    void theInstanceThatBootstrapsHandsItsVoteOver() throws Exception {
+    void theInstanceThatBootstrapsHandsItsVoteOverWhileItDrains() throws Exception {
         var first = start(1, 0, "raftqueue.bootstrap=true", "raftqueue.join=");
         awaitReady(first);
         first.getBean(QueueTemplate.class).send("orders", "hello");
         List<ConfigurableApplicationContext> others = List.of(start(1, 1), start(1, 2), start(1, 3));
         others.forEach(ScalingTest::awaitReady);
 
+        var handedOver = new AtomicBoolean();
+        first.addApplicationListener(event -> {
+            if (event instanceof ContextClosedEvent) { // stands for a long drain, which precedes the node's close
+                awaitMembers(others.get(0), List.of("app-1", "app-2", "app-3"), 4);
+                handedOver.set(true);
+            }
+        });
         first.close();
 
+        assertThat(handedOver).isTrue();
         awaitMembers(others.get(0), List.of("app-1", "app-2", "app-3"), 3);
         assertThat(others.get(0)
                         .getBean(QueueTemplate.class)
