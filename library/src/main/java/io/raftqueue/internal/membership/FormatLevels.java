@@ -81,6 +81,11 @@ public final class FormatLevels {
         return feature.isIn(lastKnown.getOrDefault(member, 0));
     }
 
+    /** Whether another member is known to run a release without the feature. */
+    boolean lacks(UUID member, Feature feature) {
+        return lastKnown.containsKey(member) && !supports(member, feature);
+    }
+
     /** Returns the highest level that every member is known to read. Thread-safe. */
     public int common() {
         return common;

@@ -97,6 +97,7 @@ public final class Membership {
     private final Discovery discovery;
     private final TransportConflicts transports;
     private final MembershipRequests requests;
+    private final ListedJoins listedJoins;
     private final MembershipChanges changes;
     private final FormatLevels formats;
     private final MemberLevels levels;
@@ -155,11 +156,12 @@ public final class Membership {
         this.transports = new TransportConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
+        this.listedJoins = new ListedJoins(self, consensus, cluster, requests);
         this.formats = new FormatLevels(self.incarnation());
         this.levels = new MemberLevels(peers);
         this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
         this.heaps = new MemberHeaps(self.name(), replica);
-        this.voters = new Voters(self, consensus, log, peers, health, reachability, replica::changedAutomatically);
+        this.voters = new Voters(self, consensus, log, peers, formats, reachability, replica::changedAutomatically);
         this.damage = new MemberDamage(self.incarnation(), consensus, formats);
         this.changes = new MembershipChanges(
                 self,
@@ -184,8 +186,7 @@ public final class Membership {
 
         @Override
         public boolean isOlder(Member member) {
-            int level = formats.lastKnown(member);
-            return level > 0 && !Feature.MEMBER_STATES.isIn(level);
+            return formats.lacks(member.incarnation(), Feature.MEMBER_STATES);
         }
 
         @Override
@@ -266,6 +267,7 @@ public final class Membership {
         cluster.formerPeers().forEach(member -> sendHello(member.raftAddress(), now));
         reachability.tick(now);
         discovery.tick(now);
+        listedJoins.tick(now);
         requests.tick(now);
         voters.tick(now);
         changes.tick(now);
@@ -315,7 +317,7 @@ public final class Membership {
             }
         } else if (message instanceof VoterReport report) {
             if (isFromMember(e)) {
-                voters.reports.onReport(e.sender(), report, now);
+                voters.reports.onReport(e.sender(), report);
             }
         } else if (message instanceof LeaderReport report) {
             if (isFromMember(e) && filter.isForSelf(e) && report.term() >= consensus.term()) {

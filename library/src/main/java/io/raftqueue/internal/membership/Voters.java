@@ -55,7 +55,7 @@ public final class Voters {
             Consensus consensus,
             SegmentedLog log,
             Peers peers,
-            PeerHealth health,
+            FormatLevels formats,
             Reachability reachability,
             Consumer<Change> onChange) {
         this.self = self;
@@ -65,7 +65,7 @@ public final class Voters {
         this.log = log;
         this.reachability = reachability;
         this.onChange = onChange;
-        this.reports = new VoterReports(self.incarnation(), target, peers, health);
+        this.reports = new VoterReports(self.incarnation(), target, peers, formats);
     }
 
     boolean isEnabled() {

@@ -421,9 +421,9 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** States the sender's {@code voters} option, and whether it is closing. Later releases may append fields. */
+    /** States the sender's {@code voters} option (0 for none), and whether it is closing. Later releases may append fields. */
     record VoterReport(int target, boolean closing) implements Untagged {
-        private static final Pattern TEXT = Pattern.compile("voters=([1-9]\\d?) closing=(true|false)( .*)?");
+        private static final Pattern TEXT = Pattern.compile("voters=(\\d\\d?) closing=(true|false)( .*)?");
 
         @Override
         public String text() {

@@ -152,6 +152,8 @@ public class PeerCodecTest {
     void reportsOfTheVotersOptionAreEncodedLikeAReportAndMayGainFields() {
         String standing = "term=7 index=12 standbys=b,c ready=true released=false at=99 ";
         assertThat(PeerCodec.encode(VOTERS)).isEqualTo(untagged("voters=3 closing=true"));
+        assertThat(PeerCodec.decode(untagged("voters=0 closing=false")))
+                .isEqualTo(from(new PeerMessage.VoterReport(0, false)));
         assertThat(PeerCodec.encode(LEADER)).isEqualTo(untagged(standing + "change=a was demoted"));
 
         for (String added : List.of("", "zone=b ")) {

@@ -9,12 +9,15 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
+import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.spi.VoterStatus.Duty;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
@@ -191,16 +194,26 @@ class VoterScenariosTest {
         assertThat(fleet.checkMessages()).isZero();
     }
 
-    @Test
-    void aStandbyWithoutAMajorityForgetsItsLeaderAndNamesTheMissingVoters() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStandbyWithoutAMajorityForgetsItsLeaderAndNamesTheMissingVoters(boolean leaderSurvives) {
         Fleet fleet = withStandbys(true, 1);
-        fleet.kill(fleet.node(0));
-        fleet.kill(fleet.node(1));
+        SimulatedMember survivor = leaderSurvives ? fleet.scenario.leader() : follower(fleet);
+        List<SimulatedMember> lost = fleet.nodes.members.subList(0, 3).stream()
+                .filter(voter -> voter != survivor)
+                .toList();
+        lost.forEach(fleet::kill);
         fleet.advance(4);
 
         assertThat(fleet.status(fleet.node(3)).leaderId()).isNull();
-        assertThat(fleet.status(fleet.node(3)).notReady().get(0)).contains("no response from node0 at", "node1 at");
-        fleet.start(fleet.node(1));
+        assertThat(fleet.status(fleet.node(3)).summary()).doesNotContain("Leader");
+        assertThat(fleet.status(fleet.node(3)).notReady().get(0))
+                .contains("no response from " + lost.get(0).name + " at", lost.get(1).name + " at");
+        fleet.advance(12);
+        assertThat(fleet.status(fleet.node(3)).notReady().get(0))
+                .as("the voters may only be restarting")
+                .doesNotContain("queue recover");
+        fleet.start(lost.get(1));
         fleet.awaitReady(fleet.running());
     }
 
@@ -362,5 +375,50 @@ class VoterScenariosTest {
                             line -> assertThat(line).contains("node3 runs without the voters option"),
                             line -> assertThat(line).contains("node4 has voters=5, but the leader"));
         }
+    }
+
+    /** Until it has a configuration, a new instance responds to the leader, but reports its option to nobody. */
+    @Test
+    void aSlowStartIsNotMistakenForALackOfTheOption() {
+        var fleet = new Fleet(1, 3, true);
+        try (var log = new LoggedLines("io.raftqueue.internal.membership.VoterChanges")) {
+            SimulatedMember slow = fleet.add(1).get(0);
+            fleet.scenario.network = (to, message) -> to != slow || !message.isBulk();
+            fleet.advance(7);
+            assertThat(fleet.members()).contains(slow.name);
+            fleet.scenario.network = (to, message) -> true;
+            fleet.awaitReady(List.of(slow));
+
+            assertThat(fleet.changes(fleet.node(0))).isEmpty();
+            assertThat(log.drain()).isEmpty();
+        }
+    }
+
+    /** The listed members would otherwise bootstrap a second cluster, without the recovered messages. */
+    @Test
+    void emptyListedMembersJoinARecoveredStandby() {
+        Fleet fleet = withStandbys(true, 1);
+        SimulatedMember standby = fleet.node(3);
+        fleet.scenario.awaitResult(fleet.send(standby, 10));
+        fleet.running().forEach(fleet::kill);
+        fleet.nodes.restored();
+        try (DataDirectory directory = DataDirectory.open(standby.disk, "", () -> new UUID(0, 0))) {
+            directory.beginGeneration(new UUID(7, 7));
+        }
+        standby.disk = standby.disk.restarted();
+        fleet.start(standby);
+        fleet.awaitReady(List.of(standby));
+
+        for (SimulatedMember listed : fleet.nodes.members.subList(0, 3)) {
+            fleet.nodes.wipe(listed);
+            fleet.start(listed);
+        }
+        fleet.awaitReady(fleet.running());
+
+        assertThat(fleet.running())
+                .extracting(member -> member.core.membership.cluster().id())
+                .containsOnly(standby.core.membership.cluster().id());
+        fleet.within(5, () -> Set.copyOf(fleet.voters()).equals(Set.copyOf(LISTED)));
+        fleet.checkMessages();
     }
 }

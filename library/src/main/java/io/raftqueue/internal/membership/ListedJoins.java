@@ -1,0 +1,55 @@
+package io.raftqueue.internal.membership;
+
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.net.PeerMessage.Admin;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Adds the listed instances to a cluster that has none of them, as after the recovery of a standby's directory. They look
+ * for a cluster only among themselves, and would otherwise bootstrap a second one. Only a leader with the {@code voters}
+ * option does this. Owned by the Raft thread.
+ */
+final class ListedJoins {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Attempt(CompletableFuture<JoinOutcome> outcome, long startedAt) {}
+
+    private final Consensus consensus;
+    private final ClusterIdentity cluster;
+    private final MembershipRequests requests;
+    private final Map<String, String> namesByAddress;
+    private final Map<String, Attempt> attemptsByAddress = new HashMap<>();
+
+    ListedJoins(LocalNode self, Consensus consensus, ClusterIdentity cluster, MembershipRequests requests) {
+        this.consensus = consensus;
+        this.cluster = cluster;
+        this.requests = requests;
+        this.namesByAddress = self.voters() > 0 ? new MembersList(self.begin()).names() : Map.of();
+    }
+
+    void tick(long now) {
+        if (namesByAddress.isEmpty() || !consensus.serving() || cluster.awaitsOlderCluster() || hasListedMember()) {
+            return;
+        }
+        namesByAddress.forEach((address, name) -> {
+            Attempt last = attemptsByAddress.get(address);
+            if (last == null || (last.outcome().isDone() && now - last.startedAt() >= RETRY_NANOS)) {
+                var next = new Attempt(new CompletableFuture<>(), now);
+                attemptsByAddress.put(address, next);
+                requests.add(Admin.Kind.JOIN, name, address, false, next.outcome(), now + TIMEOUT_NANOS, now);
+            }
+        });
+    }
+
+    private boolean hasListedMember() {
+        Configuration configuration = consensus.configuration();
+        return configuration != null
+                && configuration.members().stream().anyMatch(member -> namesByAddress.containsValue(member.id()));
+    }
+}
