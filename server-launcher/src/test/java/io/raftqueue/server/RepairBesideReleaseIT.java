@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Release 0.6.0 refuses a directory with missing bodies, and opens it after the repair. */
 @Tag("compatibility")
+@Tag("slow")
 class RepairBesideReleaseIT {
     @RegisterExtension
     final Processes processes = new Processes();

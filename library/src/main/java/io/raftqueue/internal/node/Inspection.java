@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -179,6 +180,8 @@ public final class Inspection<T> {
     private @Nullable MessageBody error(long bodyQueue, long body) {
         try {
             return backend.body(bodyQueue, body);
+        } catch (OverloadedException retryLater) { // the text exists, but the node is repairing it, for example
+            throw retryLater;
         } catch (RuntimeException gone) {
             return null;
         }

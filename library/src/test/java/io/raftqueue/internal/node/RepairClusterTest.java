@@ -1,10 +1,13 @@
 package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
@@ -13,6 +16,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.log.LogInspector;
 import io.raftqueue.internal.spi.RepairFigures;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +32,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -197,6 +202,54 @@ class RepairClusterTest {
             assertThat(cluster.queue(node).browse(ORDERS.size()).stream().map(Message::payload))
                     .containsExactlyElementsOf(ORDERS);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void bodiesThatEveryMemberHasLostDoNotLookRemovedAndAPurgeEndsTheRepair() throws Exception {
+        cluster.queue(1).send("order 1, order 2");
+        queue(1, "failing").send("poison pill");
+        queue(1, "failing").lease(TIMEOUT).reject("reason 1, reason 2");
+        sealSegment();
+        List<Path> damaged = new ArrayList<>();
+        for (int node = 1; node <= 3; node++) {
+            cluster.node(node).snapshot();
+            cluster.stop(node);
+            damaged.add(flip(node, "order 1"));
+            for (String text : List.of("order 2", "reason 1", "reason 2")) {
+                flip(node, text);
+            }
+            cluster.start(node);
+        }
+        await().atMost(TIMEOUT).until(() -> figure(1, RepairFigures.MISSING_BODIES) == 2);
+        cluster.node(1).awaitReady(TIMEOUT);
+
+        try (var http = HttpAdapter.builder(cluster.node(1))
+                        .address("127.0.0.1:0")
+                        .start();
+                var client = RaftQueueClient.builder().to(http.address()).open()) {
+            for (QueueProvider provider : List.of(cluster.node(1), client)) {
+                assertIsRepairing(
+                        () -> provider.queue("orders", PayloadCodec.string()).peek());
+                assertIsRepairing(() -> provider.queue("failing", PayloadCodec.string())
+                        .deadLetters()
+                        .browse(1));
+            }
+        }
+        assertIsRepairing(() -> cluster.node(1).backup(OutputStream.nullOutputStream()));
+        assertIsRepairing(
+                () -> cluster.queue(1).withTimeout(Duration.ofSeconds(5)).poll());
+        assertThat(queue(1, "other").poll()).isNotNull();
+
+        assertThat(cluster.queue(1).purge()).isOne();
+        queue(1, "failing").deadLetters().purge();
+        for (int node = 1; node <= 3; node++) {
+            awaitRepair(node, damaged.get(node - 1));
+        }
+    }
+
+    private static void assertIsRepairing(ThrowingCallable call) {
+        assertThatThrownBy(call).isInstanceOf(OverloadedException.class).hasMessageContaining("is repairing");
     }
 
     @Test

@@ -313,7 +313,9 @@ public final class ClientService implements ClientEndpoint {
                                     reader.read(request.bodyQueue(), request.body());
                                 }
                             }
-                            return responses.browsed(List.of(), bodies, null);
+                            return reader.awaitsRepair == null
+                                    ? responses.browsed(List.of(), bodies, null)
+                                    : responses.rejected(ClientFailure.of(reader.awaitsRepair));
                         },
                         readers);
     }

@@ -20,8 +20,9 @@ final class FetchedBodies {
     private final QueueBackend backend;
     private final boolean blocking;
     private long bytes;
-    /** Whether the last body that was read is lost until a repair. */
-    private boolean awaitsRepair;
+    /** The failure of the last read if its body is lost until a repair, otherwise null. */
+    @Nullable
+    RuntimeException awaitsRepair;
 
     /** @param blocking whether it may read from disk */
     FetchedBodies(QueueBackend backend, boolean blocking) {
@@ -51,7 +52,7 @@ final class FetchedBodies {
                 if (progress != null && read(progress.bodyQueue(), progress.body()) == null && !blocking) {
                     return null;
                 }
-                boolean lacksProgress = progress != null && awaitsRepair;
+                boolean lacksProgress = progress != null && awaitsRepair != null;
                 for (int n = 0; n < leased.count(); n++) {
                     if (lacksProgress || tally.isFull() || bytes > FetchAllowance.MAX_BYTES) {
                         if (!blocking) {
@@ -61,7 +62,7 @@ final class FetchedBodies {
                         return cut(queue, parts, i, n);
                     } else if (!tryRead(leased.bodyQueue(), leased.firstBody() + n, tally)) {
                         return null;
-                    } else if (awaitsRepair) {
+                    } else if (awaitsRepair != null) {
                         return cut(queue, parts, i, n);
                     }
                 }
@@ -92,7 +93,7 @@ final class FetchedBodies {
     /** Returns null if the body is unavailable. It is then omitted. */
     @Nullable
     MessageBody read(long queue, long body) {
-        awaitsRepair = false;
+        awaitsRepair = null;
         try {
             MessageBody found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
             if (found != null) {
@@ -102,7 +103,7 @@ final class FetchedBodies {
             }
             return found;
         } catch (RuntimeException gone) {
-            awaitsRepair = BodyUnavailableException.caused(gone);
+            awaitsRepair = BodyUnavailableException.caused(gone) ? gone : null;
             return null; // the client reports this when the body is accessed
         }
     }
