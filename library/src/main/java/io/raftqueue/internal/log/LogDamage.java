@@ -42,6 +42,9 @@ public final class LogDamage {
     private final DamageFile file;
     private final boolean toleratedAtStart;
     private volatile boolean repairable;
+    /** Whether bodies have been missing since the log was opened. */
+    private volatile boolean hasLostBodies;
+
     private volatile Status status = Status.INTACT;
     /** The index of the last snapshot that was found damaged. */
     private volatile long damagedSnapshot = -1;
@@ -211,12 +214,20 @@ public final class LogDamage {
     /** Throws for a message that has no location, unless it has left its queue. */
     void checkUnlocated(QueueBodies queue, long id) {
         if (status.exists() && id >= queue.head()) {
-            throw new MissingBodiesException(
-                    parts.disk.path(),
-                    DamageFile.NAME,
-                    "no file holds message " + id + " of queue " + queue.uid + " until it is repaired",
-                    null);
+            throw unlocated(queue.uid, id);
         }
+    }
+
+    /** Throws for a message of a transfer that has no location. A repair restores only those of the newest snapshot. */
+    void checkUnlocatedInTransfer(long queueUid, long id) {
+        if (hasLostBodies) {
+            throw unlocated(queueUid, id);
+        }
+    }
+
+    private MissingBodiesException unlocated(long queueUid, long id) {
+        return new MissingBodiesException(
+                parts.disk.path(), DamageFile.NAME, "no file holds message " + id + " of queue " + queueUid, null);
     }
 
     /** Creates the file of the record, so that it needs no space later. */
@@ -255,6 +266,7 @@ public final class LogDamage {
         missing.forEach(range -> queues.add(range.queueUid()));
         damaged.forEach(segment -> queues.addAll(parts.messages.queuesUnstoredIn(segment)));
         long bodies = missing.stream().mapToLong(MessageRange::count).sum();
+        hasLostBodies = true;
         status = new Status(true, damaged.size() + setAside.size(), bodies, Set.copyOf(queues), discardedBefore);
         if (unsaved) {
             save();

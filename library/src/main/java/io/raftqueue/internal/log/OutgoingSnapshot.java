@@ -279,6 +279,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
             return;
         }
         if (record == null) {
+            parts.damage.checkUnlocatedInTransfer(range.queueUid(), position.nextId());
             throw parts.gate.fail(
                     "reading message " + position.nextId() + " of queue " + range.queueUid() + " for a transfer",
                     new IOException("the message belongs to snapshot " + index() + ", but its body is missing"));

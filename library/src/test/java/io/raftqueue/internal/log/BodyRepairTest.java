@@ -267,6 +267,23 @@ class BodyRepairTest {
     }
 
     @Test
+    void aTransferOfAnOlderSnapshotWhoseMissingBodiesWereForgottenDoesNotFailTheLog() {
+        Node node = filled(BodyRepairTest::mixed);
+        node.disk.flip(node.first("carried-", ".seg"), 0, 1);
+        node = new Node(node.disk.restarted());
+        OutgoingSnapshot transfer = node.log.openSnapshotSource(snapshot -> List.of());
+        for (long queue : List.of(1L, 3L, 4L)) {
+            node.model.take(queue, 100);
+        }
+        node.snapshot();
+        node.repairFrom();
+        assertThat(node.log.damage().status().exists()).isFalse();
+
+        assertThatThrownBy(() -> transfer.read(0, 1 << 20)).isInstanceOf(MissingBodiesException.class);
+        assertThat(node.log.failure()).isNull();
+    }
+
+    @Test
     void compactionLeavesADamagedFileToTheRepair() {
         Node peer = filled(BodyRepairTest::mixed);
         var node = new Node(peer.disk.killed());
