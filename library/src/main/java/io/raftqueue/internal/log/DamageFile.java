@@ -81,11 +81,11 @@ final class DamageFile {
         DataDirectory.writeDamageFlag(disk, false);
     }
 
-    /** Returns null if the file is missing or damaged. */
+    /** Returns null if the file is missing or unreadable. Verification finds again what it has recorded. */
     private @Nullable SlotFile open() throws IOException {
         try {
             return disk.list().contains(NAME) ? SlotFile.open(disk, NAME, MAGIC, checksum) : null;
-        } catch (CorruptLogException damaged) {
+        } catch (CorruptLogException | WrongDirectoryException damaged) { // a flipped bit may look like a newer version
             return null;
         }
     }

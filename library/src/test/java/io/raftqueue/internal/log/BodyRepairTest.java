@@ -134,6 +134,7 @@ class BodyRepairTest {
 
     @ParameterizedTest
     @CsvSource({"log-,.seg", "log-,.idx", "carried-,.seg"})
+    @Tag("gate")
     void aFlippedBitAnywhereIsFoundAndRepairedWhileRunningOrAfterAStart(String prefix, String suffix) {
         Node peer = filled(BodyRepairTest::mixed);
         String file = peer.first(prefix, suffix);
@@ -320,6 +321,7 @@ class BodyRepairTest {
     /** Without a cache, the locations of these queues are only on disk. */
     @ParameterizedTest
     @CsvSource({"log-,.seg", "log-,.idx", "snapshot-,.snap"})
+    @Tag("gate")
     void aThousandQueuesInOneDamagedFileAreRepaired(String prefix, String suffix) {
         options = options.withSegmentBytes(128 << 10).withMetadataCacheBytes(0);
         Node peer = filled(node -> {

@@ -10,6 +10,8 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The record of missing bodies, and a log that has one. */
 @Tag("deterministic")
@@ -88,6 +90,21 @@ class MissingBodiesTest {
         assertThat(HexFormat.of().formatHex(Arrays.copyOf(disk.bytes(DamageFile.NAME), 54)))
                 .isEqualTo("52514d01" + "0000000000000002" + "00000022" + "0000000000000000" + "00000001" + "0014"
                         + "6c6f672d3030303030303030303030322e736567" + "6b231947");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3, 20})
+    void aDamagedRecordIsReplaced(int offset) {
+        SimulatedDisk disk = filled();
+        flip(disk, 1, 12);
+        disk.flip(DamageFile.NAME, offset, 8);
+        disk.flip(DamageFile.NAME, SlotFile.SLOT_BYTES + offset, 8);
+        try (LogFixture node = open(disk)) {
+            assertThatThrownBy(() -> node.log.body(1, 12)).isInstanceOf(MissingBodiesException.class);
+        }
+        try (LogFixture node = open(disk.restarted())) {
+            assertThat(node.log.damage().status().files()).isOne();
+        }
     }
 
     @Test

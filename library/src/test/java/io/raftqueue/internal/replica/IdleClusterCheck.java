@@ -55,6 +55,10 @@ final class IdleClusterCheck {
             changes = -changes(members);
             advance(WINDOW_SECONDS);
             changes += changes(members);
+            // A repair waits between its steps, and must end.
+            changes += members.stream()
+                    .filter(m -> m.core.log.damage().status().exists())
+                    .count();
             require(
                     "all members",
                     nodes.network.sent() - sent,

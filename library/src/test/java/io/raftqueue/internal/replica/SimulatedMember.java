@@ -10,8 +10,8 @@ import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.CorruptLogException;
 import io.raftqueue.internal.log.DataDirectory;
+import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.LogOptions;
-import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
@@ -142,11 +142,13 @@ final class SimulatedMember extends NoOpEvents {
 
     /** Returns whether an injected flipped bit makes the body of a taken message unreadable. */
     boolean lacksBodyByDamage(long bodyQueue, long body) {
+        if (nodes.damage == null) {
+            return false;
+        }
         try {
-            return nodes.damage != null
-                    && core.log.body(bodyQueue, body) == null
+            return core.log.body(bodyQueue, body) == null
                     && core.log.damage().status().exists();
-        } catch (MissingBodiesException | CorruptLogException damage) {
+        } catch (LogException | SimulatedDisk.PowerCut | OutOfMemoryError damage) { // the read also writes the record
             return true;
         }
     }

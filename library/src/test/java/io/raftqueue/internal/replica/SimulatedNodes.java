@@ -169,7 +169,7 @@ final class SimulatedNodes {
         } catch (OutOfMemoryError e) {
             m.crash(false);
         } catch (RuntimeException e) {
-            onStopped(m, e, true);
+            onStopped(m, e);
         }
     }
 
@@ -323,7 +323,7 @@ final class SimulatedNodes {
             log(() -> m.name + " runs out of memory");
             crash(m, false);
         } catch (RuntimeException e) {
-            onStopped(m, e, false);
+            onStopped(m, e);
         }
     }
 
@@ -332,7 +332,7 @@ final class SimulatedNodes {
      * checkers. After a disk error the process exits as intended, and the page cache keeps writes that the disk may
      * lack.
      */
-    private void onStopped(SimulatedMember m, RuntimeException cause, boolean starting) {
+    private void onStopped(SimulatedMember m, RuntimeException cause) {
         if (cause instanceof LogFailedException
                 && "Input/output error".equals(cause.getCause().getMessage())) {
             coverage.add(CoverageEvent.DISK_ERROR);
@@ -340,14 +340,12 @@ final class SimulatedNodes {
             return;
         }
         boolean unreadable = cause instanceof CorruptLogException
-                || cause instanceof WrongDirectoryException
+                || (cause instanceof WrongDirectoryException && !m.up)
                 || cause.getCause() instanceof CorruptLogException;
         if (unreadable && damage != null && damage.restore(m)) {
             log(() -> m.name + " cannot do without damaged bytes: " + cause);
             crash(m, false);
-            if (starting) {
-                start(m);
-            }
+            start(m);
             return;
         }
         stops.add(m.name + ": " + cause);
