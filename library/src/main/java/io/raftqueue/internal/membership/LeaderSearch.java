@@ -7,11 +7,13 @@ import io.raftqueue.internal.log.RejoinMarker;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ public final class LeaderSearch {
     private final NodeIdentity identity;
     private final String ownAddress;
     private final boolean joinsUnasked;
+    private final @Nullable String joinAddress;
     private final UUID sender;
     private final Set<String> addresses = new TreeSet<>();
     /** By then a leader has stepped down if its majority included this node, for example because another one is damaged too. */
@@ -42,6 +45,7 @@ public final class LeaderSearch {
         this.identity = identity;
         this.ownAddress = ownAddress;
         this.joinsUnasked = joinsUnasked(begin);
+        this.joinAddress = begin instanceof Begin.Join join ? join.raftAddress() : null;
         this.sender = sender;
         this.provenAt = now
                 + timeouts.quorumTimeout().plus(timeouts.heartbeatInterval()).toNanos();
@@ -65,8 +69,16 @@ public final class LeaderSearch {
         return marker == null || joinsUnasked(configured) ? configured : new Begin.Join(marker.leaderAddress());
     }
 
-    /** Asks every known address. Call it a few times a second. */
-    public void ask(BiConsumer<String, Envelope> network) {
+    /**
+     * Asks every known address. Call it a few times a second.
+     *
+     * @param resolver see {@link io.raftqueue.internal.net.PeerNetwork#resolve}. The host through which the node joins may
+     *     stand for all instances, and a connection to that name may then reach the node itself
+     */
+    public void ask(Function<String, List<String>> resolver, BiConsumer<String, Envelope> network) {
+        if (joinAddress != null) {
+            resolver.apply(joinAddress).forEach(this::remember);
+        }
         for (String address : addresses) {
             if (!address.equals(ownAddress)) {
                 network.accept(

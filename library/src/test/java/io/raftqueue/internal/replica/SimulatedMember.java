@@ -267,7 +267,7 @@ final class SimulatedMember extends NoOpEvents {
     /** Continues the search of a damaged member. At its end the member starts again, as under a supervisor. */
     void continueSearch() {
         if (!search.isOver(now())) {
-            search.ask((to, hello) -> nodes.send(this, to, hello));
+            search.ask(new Connections()::resolve, (to, hello) -> nodes.send(this, to, hello));
             return;
         }
         try {

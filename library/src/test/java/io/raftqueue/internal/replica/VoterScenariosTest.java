@@ -421,4 +421,20 @@ class VoterScenariosTest {
         fleet.within(5, () -> Set.copyOf(fleet.voters()).equals(Set.copyOf(LISTED)));
         fleet.checkMessages();
     }
+
+    /** No member contacts a removed node, and the first address of the shared name may be its own. */
+    @Test
+    void aRemovedStandbyWithADamagedLogFindsTheLeaderThroughTheSharedName() {
+        Fleet fleet = withStandbys(false, 1);
+        SimulatedMember standby = fleet.node(3);
+        fleet.close(List.of(standby));
+        fleet.within(2, () -> fleet.members().equals(LISTED));
+        fleet.advance(15); // the leader stops telling it of its removal
+        fleet.nodes.promises = new Promises(fleet.nodes);
+        StartupDamage.MISSING_VOTE.apply(standby.disk);
+
+        fleet.nodes.start(standby);
+
+        fleet.scenario.within(20, () -> standby.up && fleet.members().contains(standby.name));
+    }
 }

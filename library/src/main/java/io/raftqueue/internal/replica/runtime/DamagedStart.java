@@ -17,6 +17,7 @@ import io.raftqueue.internal.log.StoredTransport;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.membership.LeaderSearch;
 import io.raftqueue.internal.membership.StoredConfiguration;
+import io.raftqueue.internal.net.NameLookup;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerConnections;
 import io.raftqueue.internal.net.PeerEndpoint;
@@ -27,6 +28,9 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -121,18 +125,19 @@ final class DamagedStart implements PeerPort.Listener {
             if (transport == StoredTransport.DIRECT) {
                 try (PeerConnections connections = endpoint.listen(Transport.DIRECT, this)) {
                     connections.open();
-                    return search(directory, ownAddress, connections);
+                    return search(directory, ownAddress, connections, true);
                 }
             }
             StackSource source = choice.stack() == null ? StackXml.SHIPPED : choice.stack();
             try (PeerStack stack = PeerStack.open(source, name, endpoint, this)) {
                 stack.connect(() -> {});
-                return search(directory, ownAddress, stack.links());
+                return search(directory, ownAddress, stack.links(), stack.usesRaftPort());
             }
         }
     }
 
-    private @Nullable String search(DataDirectory directory, String ownAddress, PeerLinks links)
+    /** @param resolves false on an application's own transport, where a Raft address is only a label */
+    private @Nullable String search(DataDirectory directory, String ownAddress, PeerLinks links, boolean resolves)
             throws InterruptedException {
         Clock clock = timing.clock();
         var search = new LeaderSearch(
@@ -142,9 +147,14 @@ final class DamagedStart implements PeerPort.Listener {
                 ConsensusOptions.of(timing.electionTimeout()),
                 UUID.randomUUID(),
                 clock.nanoTime());
+        Map<String, NameLookup> lookups = new HashMap<>();
         while (!search.isOver(clock.nanoTime())) {
             long askedAt = clock.nanoTime();
-            search.ask((address, hello) -> links.send(address, null, PeerCodec.encodeParts(hello), false));
+            search.ask(
+                    name -> resolves
+                            ? lookups.computeIfAbsent(name, NameLookup::new).poll()
+                            : List.of(name),
+                    (address, hello) -> links.send(address, null, PeerCodec.encodeParts(hello), false));
             clock.sleepUntil(askedAt + ASK_INTERVAL_NANOS);
             for (Envelope message = received.poll(); message != null; message = received.poll()) {
                 search.receive(message, askedAt); // the earliest time at which it may have arrived
