@@ -233,6 +233,24 @@ class VoterScenariosTest {
         fleet.checkMessages();
     }
 
+    /** The candidate closes before, during or after its promotion. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 5})
+    void aVoterAndTheOnlyCandidateCloseTogether(int stepsApart) {
+        Fleet fleet = withStandbys(false, 1);
+        fleet.signal(fleet.node(0));
+        for (int step = 0; step < stepsApart; step++) {
+            fleet.step();
+        }
+        fleet.signal(fleet.node(3));
+        fleet.within(6, () -> fleet.running().size() == 2);
+
+        assertThat(fleet.voters()).hasSize(3).contains("node1", "node2");
+        fleet.awaitReady(fleet.add(1));
+        assertThat(fleet.voters()).containsExactlyInAnyOrder("node1", "node2", "node4");
+        assertThat(fleet.checkMessages()).isZero();
+    }
+
     @Test
     @Tag("gate")
     void aPausedStandbyIsRemovedAndRejoinsWithItsCallsIntact() {
@@ -295,7 +313,7 @@ class VoterScenariosTest {
     }
 
     @Test
-    @Tag("gate")
+    @Tag("slow")
     void aNamesakeAtAnotherAddressWaitsAMinuteAndThenLocksOutItsPredecessor() {
         var fleet = new Fleet(1, 3, false);
         SimulatedMember old = fleet.node(2);
@@ -335,7 +353,7 @@ class VoterScenariosTest {
 
     /** It would not join again by itself. When it resumes, the leader hears from it before it responds. */
     @Test
-    @Tag("gate")
+    @Tag("slow")
     void aSilentMemberWithoutTheOptionIsNotRemovedAndVotesAgain() {
         var fleet = new Fleet(1, 3, true);
         SimulatedMember plain = fleet.create();
