@@ -244,7 +244,10 @@ final class Leadership {
         }
     }
 
-    /** A message for each commit would fill the queue of its connection. The regular heartbeats still reach it. */
+    /**
+     * Whether this is a learner that has not responded for an election timeout. It gets only the regular heartbeats, because
+     * one for each commit would fill the send queue of its connection.
+     */
     private boolean isFrozenLearner(FollowerProgress f) {
         return !f.member.voter()
                 && server.now - f.lastContactAt

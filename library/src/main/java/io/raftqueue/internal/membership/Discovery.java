@@ -239,7 +239,7 @@ final class Discovery {
     private void joinExistingCluster(HelloResponse response, long now) {
         joining = true;
         requestJoin(response.raftAddress());
-        // A standby has its data, and its readiness names the voters that it waits for.
+        // The advice below is for a node without data. The readiness of a standby names the missing voters instead.
         boolean standsBy = self.voters() > 0 && consensus.member(self.incarnation()) != null;
         if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS && !standsBy) {
             cluster.setJoinProblem(

@@ -370,7 +370,10 @@ final class MembershipChanges {
         return null;
     }
 
-    /** Platforms reuse addresses. A closed voter that kept its vote would otherwise lock out the node that should take it. */
+    /**
+     * Whether a new node may replace the member at its address. Platforms reuse addresses, so a closed voter would otherwise
+     * lock out the very node that should take its vote.
+     */
     private boolean hasLeftItsAddress(Member member) {
         return automatic.isSilent(member) && !voters.isListed(member);
     }

@@ -41,8 +41,12 @@ final class VoterChanges {
         /** The time of its last response; at first that of the election, or of its addition. */
         long respondedAt;
 
+        /** Until this time, a learner counts as caught up. */
         long caughtUpUntil;
+
         boolean silent;
+
+        /** The member's {@code voters} option when it was last compared with the leader's; -1 before that. */
         int warnedTarget = -1;
 
         @Nullable
@@ -94,7 +98,7 @@ final class VoterChanges {
         changeIndex = 0;
     }
 
-    /** Records that a learner could be promoted. That holds until it is late with its next round of {@link CatchUp}. */
+    /** Records that a learner could be promoted. That expires after an election timeout, unless {@link CatchUp} confirms it. */
     void onCaughtUp(UUID learner, long now) {
         track(learner, now).caughtUpUntil = now + electionTimeoutNanos;
     }

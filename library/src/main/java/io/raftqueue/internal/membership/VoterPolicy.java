@@ -58,7 +58,7 @@ final class VoterPolicy {
             return !voter && isLive() && !caughtUp && !closing;
         }
 
-        /** Whether it may lose its vote although it is not silent. */
+        /** Whether this voter may be demoted although it is not silent. */
         private boolean yields() {
             return !listed && option == Option.SET;
         }
@@ -118,7 +118,7 @@ final class VoterPolicy {
                 : demoteSilent().or(this::replaceClosing).or(this::replaceUnlisted);
     }
 
-    /** The demotion comes first only if the promotion would take the majority from the listed members. */
+    /** Promotes a candidate for a closing voter. If that is not {@linkplain #isSafe safe}, demotes the voter first. */
     private Optional<Step> replaceClosing() {
         return voters.stream()
                 .filter(voter -> voter.yields() && voter.closing())

@@ -47,7 +47,10 @@ public final class Voters {
     private @Nullable LeaderReport pending;
 
     private boolean confirmed;
+
+    /** Whether the leader has reported that this closing member has no handover to wait for. */
     private boolean released;
+
     private @Nullable Long closingSince;
 
     Voters(
@@ -141,7 +144,10 @@ public final class Voters {
         }
     }
 
-    /** Whether this member is closing, and should keep running until the leader has demoted it or has let it go. */
+    /**
+     * Whether this closing member should keep running, because the leader may still give its vote to a standby. It does not
+     * wait if it is listed, if the leader lacks the option, or if no majority is reachable.
+     */
     public boolean isHandingOver(long now) {
         Long since = closingSince;
         Member me = consensus.member(self.incarnation());

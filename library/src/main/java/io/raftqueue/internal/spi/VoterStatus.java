@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param changes the latest automatic changes that this node has learned of since its start, oldest first
  */
 public record VoterStatus(int target, List<Member> members, List<Change> changes) {
-    /** The status of a node that is no member, or does not tell. */
+    /** The status of a node that is in no cluster, or that does not expose who votes. */
     public static final VoterStatus NONE = new VoterStatus(0, List.of(), List.of());
 
     /** What a member does for its cluster. */

@@ -48,7 +48,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** The verified identity of each inbound connection; empty without TLS. */
     private final ConcurrentMap<HostPort, TlsConnection> verified = new ConcurrentHashMap<>();
 
-    /** By address; a node resolves only the one through which it joins. */
+    /** The lookups by Raft address. None is removed, because a node resolves only the address through which it joins. */
     private final ConcurrentMap<String, NameLookup> lookups = new ConcurrentHashMap<>();
 
     private volatile boolean resolvesNames;
