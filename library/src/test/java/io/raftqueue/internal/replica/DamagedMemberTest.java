@@ -74,6 +74,16 @@ class DamagedMemberTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void memberRejoinsThroughTheHostThatItJoined(Transport transport) throws Exception {
+        try (var cluster = new ClusterFixture(directory, 3).on(transport).startAll()) {
+            stopAndDamage(cluster, 2);
+            assertRejoined(
+                    cluster, cluster.startAt(2, builder -> builder.voters(3).join(cluster.raftAddress(1))));
+        }
+    }
+
     @Test
     void memberRejoinsOverTls() throws Exception {
         var authority = new TestAuthority("cluster");
