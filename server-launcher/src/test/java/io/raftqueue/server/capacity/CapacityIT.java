@@ -67,20 +67,21 @@ class CapacityIT {
     @Tag("slow")
     void aFullDiskIsDrainedUnevenly() throws Exception {
         assertKeepsInvariantsAtLimit(
-                "DISK_MB=400 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=2000 BATCH=100 MAX_COPIES=300000 UNEVEN_DRAIN=90");
+                "DISK_MB=600 MAX_MB=900 QUEUES=2 MESSAGE_BYTES=10000 BATCH=40 REJECTED_IN_DRAIN=35");
     }
 
     @Test
     @Tag("slow")
     void aPurgeFreesAFullDisk() throws Exception {
-        assertKeepsInvariantsAtLimit("DISK_MB=300 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=300000 BATCH=1 PURGED=80");
+        assertKeepsInvariantsAtLimit(
+                "DISK_MB=300 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=300000 BATCH=1 UNEVEN_DRAIN=90 PURGED=80");
     }
 
     @Test
     @Tag("slow")
     void aDeadLetterQueueFillsTheDiskAndIsRedriven() throws Exception {
         assertKeepsInvariantsAtLimit(
-                "DISK_MB=250 MAX_MB=600 QUEUES=2 MESSAGE_BYTES=100000 BATCH=4 CONSUMED=100 REJECTS=1 DEAD_LETTER_QUEUE=2");
+                "DISK_MB=250 MAX_MB=600 MESSAGE_BYTES=100000 BATCH=4 CONSUMED=100 REJECTS=1 DEAD_LETTER_QUEUE=1");
     }
 
     @Test

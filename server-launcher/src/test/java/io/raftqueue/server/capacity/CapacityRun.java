@@ -159,6 +159,11 @@ final class CapacityRun {
                     () -> drain.workOn(targets.get(0).receivers().get(0).get(0)));
         }
         cluster.skip(SKIP);
+        drain.begin();
+        if (shape.has(Setup.DISK_MB)) {
+            disk.awaitEndOfRewrites();
+            neighbors.check("after the rewrites", cluster.wire, 0);
+        }
         drain.run();
     }
 

@@ -1,11 +1,13 @@
 package io.raftqueue.server.capacity;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.capacity.Violations.Invariant;
 import io.raftqueue.server.capacity.probe.Probe;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 
 /** Compares the directories and a backup with the formulas of sizing.md. */
@@ -24,6 +26,21 @@ record DiskCheck(Cluster cluster, Violations violations) {
                     snapshot -> 4 * backlog + 2 * snapshot + 256 * MB);
         }
         check("the backup", cluster.first(), cluster.wire::backup, snapshot -> 2 * backlog + snapshot + 64 * MB);
+    }
+
+    /** Gives the leader time to fill the disk with rewrites, which it looks for once a second. */
+    void awaitEndOfRewrites() {
+        var lastIndex = new AtomicLong();
+        await("an idle log")
+                .pollInSameThread()
+                .pollInterval(Duration.ofSeconds(2))
+                .atMost(Duration.ofMinutes(3))
+                .until(() -> {
+                    long index = cluster.first()
+                            .ask(Probe.Action.COUNT_WORK, Long.MAX_VALUE)
+                            .get("index");
+                    return lastIndex.getAndSet(index) == index;
+                });
     }
 
     void checkDrained() {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
@@ -33,11 +35,21 @@ record Drain(Shape shape, RaftQueueClient client, Ledger ledger) {
         assertThat(leased.ackAll()).as("stale deliveries").isEmpty();
     }
 
-    /** All delays and leases must have ended. */
-    void run() {
+    /** Leaves the files partly needed, as far as the shape asks for that. */
+    void begin() {
+        if (shape.has(Setup.REJECTED_IN_DRAIN)) {
+            withMessages().stream()
+                    .filter(queue -> !isDeadLetterQueue(queue))
+                    .limit(1)
+                    .forEach(this::rejectPart);
+        }
         if (shape.has(Setup.UNEVEN_DRAIN)) {
             Parallel.forEach(withMessages(), this::takePart);
         }
+    }
+
+    /** All delays and leases must have ended. */
+    void run() {
         await("empty queues")
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
@@ -54,6 +66,28 @@ record Drain(Shape shape, RaftQueueClient client, Ledger ledger) {
         return client.queues().stream()
                 .filter(queue -> queue.name().startsWith(Topology.PREFIX) && messages(queue) > 0)
                 .toList();
+    }
+
+    /** The dead letters keep the oldest files partly needed, which invites the leader to rewrite them on a full disk. */
+    private void rejectPart(QueueStats stats) {
+        RaftQueue<byte[]> queue = open(stats);
+        long rejects = stats.depth() * shape.get(Setup.REJECTED_IN_DRAIN) / 100;
+        for (long done = 0; done < stats.depth(); ) {
+            List<Delivery<byte[]>> leased =
+                    queue.leaseAsync(MAX_FETCH, Duration.ZERO).join().all();
+            if (leased.isEmpty()) {
+                return;
+            }
+            boolean acks = done >= rejects;
+            queue.settleAsync(
+                            leased.stream().map(Delivery::receipt).toList(),
+                            acks ? Settlement.ack() : Settlement.reject(null))
+                    .join();
+            if (acks) {
+                leased.forEach(delivery -> ledger.arrived(stats.name(), delivery.payload()));
+            }
+            done += leased.size();
+        }
     }
 
     /** Every second queue loses its part, so the files that they share remain partly needed. */

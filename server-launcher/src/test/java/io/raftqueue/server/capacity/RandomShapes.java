@@ -136,6 +136,7 @@ final class RandomShapes {
 
     private void aimAtDisk() {
         values.putAll(Map.of(Setup.DISK_MB, between(200, 300), Setup.TLS, 0, Setup.MAX_MB, 400, Size.BUSY_FACTOR, 0));
+        values.put(Setup.REJECTED_IN_DRAIN, oneIn(2) ? between(10, 60) : 0);
         values.put(Size.MESSAGE_BYTES, between(16_000, Size.MESSAGE_BYTES.limit));
     }
 

@@ -19,6 +19,8 @@ enum Setup implements Dimension {
     STRICT_QUEUES(0),
     /** The number of queues whose dead letters move to one dead-letter queue, from which the drain redrives them. */
     DEAD_LETTER_QUEUE(0),
+    /** The percentage of the first queue that a worker rejects at the start of the drain. It acknowledges the rest. */
+    REJECTED_IN_DRAIN(0),
     /** The percentage of the queues that the drain purges. */
     PURGED(0),
     /** The percentage of each queue that is drained before the others, which leaves every file partly needed; or 0. */
