@@ -342,7 +342,6 @@ final class LogComponents {
             disk.delete(SegmentSummary.fileName(segment));
         }
         damage.clearIfRepaired();
-        damage.clearIfRepaired();
         preallocation.preallocateAsync();
     }
 

@@ -292,14 +292,16 @@ final class SnapshotTransfers {
     }
 
     /**
-     * Tells a follower that is out of disk space how large its snapshot is, and whether it may delete its old files. Those must not
-     * be the last intact copy of anything, and its previous incarnation, if any, must be removed for good.
+     * Tells a follower that is out of disk space how large its snapshot is, and whether it may delete its old files. It may if no
+     * other voter could need them for a repair, and the removal of its previous incarnation, if any, is committed.
      */
     void onSpaceRequest(UUID follower) {
-        if (consensus.role() != RaftRole.LEADER || consensus.member(follower) == null) {
+        Member member = consensus.member(follower);
+        if (consensus.role() != RaftRole.LEADER || member == null) {
             return;
         }
-        boolean mayDelete = consensus.configurationCommitted()
+        // A voter was added by an earlier, committed change, and the pending one may need its acknowledgment.
+        boolean mayDelete = (member.voter() || consensus.configurationCommitted())
                 && membership.damage().allSupportRepair()
                 && !log.damage().status().exists()
                 && !membership.damage().isVoterDamagedBesides(follower);

@@ -174,6 +174,23 @@ class MakingRoomScenariosTest {
         assertDeletesNothing("all members are upgraded");
     }
 
+    /** The change that replaces the third member is not committed until the follower has caught up. */
+    @Test
+    void followerMakesRoomWhileAMembershipChangeWaitsForIt() {
+        startCluster();
+        fallBehind(1);
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceRequest);
+        lagging.start();
+        scenario.nodes.crash(third, false);
+        StartupDamage.MISSING_VOTE.apply(third.disk);
+        scenario.nodes.start(third);
+        scenario.within(30, () -> !leader.core.consensus.configurationCommitted());
+
+        scenario.network = (to, message) -> true;
+        assertCatchesUp();
+        scenario.within(30, () -> !third.core.log.isRejoining());
+    }
+
     @Test
     void rejoiningMemberDeletesItsDamagedLogIfItNeedsTheSpace() {
         startCluster();
