@@ -273,12 +273,15 @@ public final class Consensus {
     }
 
     /**
-     * Commits a follower's entries that it had applied before it restarted. Otherwise it does so only when its leader has verified
-     * them, which a leader without those entries cannot.
+     * Lets a follower commit the entries up to {@code index}, which it had applied before it restarted. It normally waits until an
+     * append shows that they match the leader's, but a leader whose log begins after them cannot send such an append.
+     *
+     * <p>Does nothing until the leader's commit index has reached {@code index}. A leader that was restored from an older copy may
+     * have other entries there, and must not commit them on this follower's acknowledgment.
      */
     public void recommit(long index, long now) {
         server.now = now;
-        if (server.role != RaftRole.LEADER && index > server.commitIndex) {
+        if (server.role != RaftRole.LEADER && index > server.commitIndex && index <= knownCommitIndex()) {
             server.followerLog.onKnownCommitted(Math.min(index, server.storage.durableIndex()));
         }
     }

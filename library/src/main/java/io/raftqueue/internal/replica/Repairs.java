@@ -1,7 +1,9 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.command.DeliveryCommand.PassTime;
+import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.BodyCopies;
 import io.raftqueue.internal.log.BodyRepair;
 import io.raftqueue.internal.log.LogDamage;
@@ -42,6 +44,7 @@ final class Repairs {
     private final Environment env;
     private final SegmentedLog log;
     private final BodyRepair disk;
+    private final Consensus consensus;
     private final Membership membership;
     private final CurrentState state;
     private final SnapshotSchedule snapshots;
@@ -65,6 +68,7 @@ final class Repairs {
     /** @param firstRequestId higher than all that earlier starts of this node used */
     Repairs(
             Environment env,
+            Consensus consensus,
             Membership membership,
             CurrentState state,
             SnapshotSchedule snapshots,
@@ -74,6 +78,7 @@ final class Repairs {
         this.env = env;
         this.log = env.log();
         this.disk = log.repair();
+        this.consensus = consensus;
         this.membership = membership;
         this.state = state;
         this.snapshots = snapshots;
@@ -95,8 +100,11 @@ final class Repairs {
             request = null;
             askNextSupplier();
         }
-        // Discarded bodies have made room for a snapshot, unless this member catches up from the log after all.
-        boolean awaitsTransfer = damage.discardedBefore() > 0 && !state.isUpToDate();
+        // Fetching discarded bodies would take the space of the snapshot for which they were discarded. No snapshot
+        // comes if
+        // this member has caught up from the log after all, or leads.
+        boolean awaitsTransfer =
+                damage.discardedBefore() > 0 && !state.isUpToDate() && consensus.role() != RaftRole.LEADER;
         if (needed && !attempting && !awaitsTransfer && (pauseNanos == 0 || now - endedAt >= pauseNanos)) {
             begin(now);
         }
@@ -217,6 +225,9 @@ final class Repairs {
         if (!membership.isPeer(from) || !served.add(from)) {
             return;
         }
+        // Only the bodies of applied entries can be found. After a restart, this lets the member's next attempt
+        // succeed.
+        consensus.recommit(log.committedIndex(), sampledTime.getAsLong());
         env.background().execute(() -> {
             try {
                 var response = new BodyResponse(

@@ -128,7 +128,8 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.transfers = new SnapshotTransfers(
                 env, consensus, membership, transferSpace, this::onSnapshotInstalled, epoch << 16);
         this.verification = new Verification(env);
-        this.repairs = new Repairs(env, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);
+        this.repairs =
+                new Repairs(env, consensus, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);
         this.repairWaits = new RepairWaits(log.damage(), state, session);
         this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
         this.rejoin = new RejoinCompletion(env, consensus);

@@ -76,6 +76,22 @@ class FollowerResponsesTest {
         assertThat(responses).containsExactly(new RaftMessage.AppendRejected(4, 1000, 10, 1));
     }
 
+    /** A leader that was restored from an older copy would take the acknowledgment for one of its own entries. */
+    @Test
+    void entriesAreRecommittedOnlyOnceTheLeaderHasCommittedAsMany() {
+        follower.start(null, 1);
+        receive(new AppendRequest(1, 0, 0, 0, 0, List.of(new Entry(1, 1, false, 0, new byte[8]))));
+        storage.sync();
+        receive(new Heartbeat(2, 1, 0, 0));
+        follower.recommit(1, 1);
+        assertThat(follower.commitIndex()).isZero();
+
+        receive(new Heartbeat(2, 2, 1, 0));
+        assertThat(follower.commitIndex()).isZero();
+        follower.recommit(1, 1);
+        assertThat(follower.commitIndex()).isOne();
+    }
+
     @Test
     void heartbeatGetsOneResponse() {
         follower.start(null, 1);

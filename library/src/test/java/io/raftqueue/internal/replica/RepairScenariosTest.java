@@ -37,7 +37,11 @@ class RepairScenariosTest {
     }
 
     private void fill() {
-        for (int id = 1; id <= MESSAGES; id++) {
+        send(1, MESSAGES);
+    }
+
+    private void send(int firstId, int lastId) {
+        for (int id = firstId; id <= lastId; id++) {
             byte[] payload = payload(id).getBytes(StandardCharsets.US_ASCII);
             var body = new MessageBody(payload, "text/plain", Map.of(), 0, null);
             scenario.awaitResult(scenario.submit(leader, new Command.Send(QUEUE, body), 60));
@@ -129,6 +133,53 @@ class RepairScenariosTest {
         assertHeals(follower);
         assertThat(follower.core.log.snapshotIndex()).isPositive();
         assertThat(scenario.leader()).isSameAs(leader);
+    }
+
+    /** The leader's log begins after the follower's, so it cannot confirm the entries that the follower has to apply again. */
+    @Test
+    void aRestartedFollowerSuppliesBodiesToTheLeaderWhoseSnapshotItNeeds() {
+        start(3);
+        SimulatedMember third = scenario.followers().get(1);
+        send(1, 2);
+        scenario.advance(4); // until the follower has recorded the commit
+        scenario.nodes.crash(follower, false);
+        follower.disk = follower.disk.killed();
+        send(3, MESSAGES);
+        scenario.network = (to, message) -> !(message instanceof BodyResponse);
+        flip(leader, 2);
+        awaitDamage(leader);
+        scenario.advance(1);
+        scenario.nodes.crash(third, false);
+
+        scenario.network = (to, message) -> true;
+        follower.start();
+        assertHeals(leader);
+        assertHeals(follower);
+    }
+
+    /** Such a leader commits nothing until it has sent a snapshot, for which it needs its bodies. */
+    @Test
+    void aMemberThatHasDiscardedItsBodiesFetchesThemIfItIsElected() {
+        start(3);
+        SimulatedMember discarding = scenario.followers().get(1);
+        fill();
+        scenario.advance(4); // until the follower has recorded the commit
+        scenario.nodes.crash(follower, false);
+        follower.disk = follower.disk.killed();
+        for (int i = 0; i < MESSAGES; i++) {
+            var body = new MessageBody(new byte[400], "", Map.of(), 0, null);
+            scenario.awaitResult(scenario.submit(leader, new Command.Send("other", body), 60));
+        }
+        scenario.awaitResult(scenario.submit(leader, new Command.Take("other", MESSAGES), 60));
+        scenario.advance(1);
+        discarding.core.snapshots.take();
+        scenario.nodes.crash(leader, false);
+        scenario.advance(3);
+        discarding.core.log.discardBodies();
+
+        follower.start();
+        assertHeals(discarding);
+        assertHeals(follower);
     }
 
     @Test
