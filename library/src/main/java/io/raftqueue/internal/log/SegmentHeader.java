@@ -110,7 +110,7 @@ final class SegmentHeader {
         if (b.getLong(0) != MAGIC) {
             throw corruption(disk, file, 0, "it does not begin as a segment does");
         }
-        if (b.getInt(8) > VERSION) {
+        if (b.getInt(8) > VERSION && !isIntactExceptForVersion(b, checksum)) {
             throw new WrongDirectoryException(disk.path() + "/" + file.name() + " has segment format " + b.getInt(8)
                     + ", this release reads up to " + VERSION + ": start the release that wrote it, or a newer one");
         }
@@ -134,6 +134,13 @@ final class SegmentHeader {
             throw corruption(disk, file, 40, "it was made with " + b.getLong(40) + " bytes and has " + size);
         }
         return new Validated(size, b.getLong(48));
+    }
+
+    /** Tells a damaged version from that of a newer release, whose checksum would cover the newer version. */
+    private static boolean isIntactExceptForVersion(ByteBuffer header, Checksum checksum) {
+        byte[] corrected =
+                ByteBuffer.wrap(header.array().clone()).putInt(8, VERSION).array();
+        return header.getInt(CHECKSUM_OFFSET) == checksum.of(corrected, 0, CHECKSUM_OFFSET);
     }
 
     private static CorruptLogException corruption(DiskDirectory disk, DiskFile file, long offset, String reason) {

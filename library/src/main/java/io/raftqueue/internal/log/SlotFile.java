@@ -69,7 +69,14 @@ final class SlotFile implements AutoCloseable {
             both.clear();
             SlotFile best = null;
             for (int slot = 0; slot < 2; slot++) {
-                rejectNewerFormat(disk, name, both.getInt(slot * SLOT_BYTES), magic);
+                // A newer release's checksum covers its own version, so a match with this one's reveals a damaged
+                // version.
+                byte[] corrected = ByteBuffer.wrap(both.array().clone())
+                        .putInt(slot * SLOT_BYTES, magic)
+                        .array();
+                if (decode(file, corrected, slot, magic, checksum) == null) {
+                    rejectNewerFormat(disk, name, both.getInt(slot * SLOT_BYTES), magic);
+                }
                 SlotFile found = decode(file, both.array(), slot, magic, checksum);
                 if (found != null && (best == null || found.sequence > best.sequence)) {
                     best = found;

@@ -139,7 +139,7 @@ record SnapshotFile(
     static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum, FailureGate gate) throws IOException {
         SnapshotFile found;
         try (DiskFile file = disk.open(name)) {
-            ByteBuffer head = readHead(disk, name, file);
+            ByteBuffer head = readHead(disk, name, file, checksum);
             int stateBytes = head.getInt(STATE_OFFSET);
             long tailStart = (long) HEAD_BYTES + stateBytes;
             int tailBytes = (int) (head.getLong(8) - tailStart - Integer.BYTES);
@@ -190,11 +190,15 @@ record SnapshotFile(
     }
 
     /** Reads the fields before the state, and checks that their lengths fit the file. */
-    private static ByteBuffer readHead(DiskDirectory disk, String name, DiskFile file) throws IOException {
+    private static ByteBuffer readHead(DiskDirectory disk, String name, DiskFile file, Checksum checksum)
+            throws IOException {
         long length = file.size();
         ByteBuffer head = ByteBuffer.allocate((int) Math.min(length, HEAD_BYTES));
         file.readFully(head, 0);
-        if (length >= 8 && head.getLong(0) >>> 8 == MAGIC >>> 8 && head.getLong(0) > MAGIC) {
+        if (length >= 8
+                && head.getLong(0) >>> 8 == MAGIC >>> 8
+                && head.getLong(0) > MAGIC
+                && !isIntactExceptForVersion(file, checksum)) {
             throw new WrongDirectoryException(disk.path() + "/" + name + " has format " + (head.getLong(0) & 0xFF)
                     + ", this release reads up to 1: start the release that wrote it, or a newer one");
         }
@@ -206,6 +210,21 @@ record SnapshotFile(
             }
         }
         throw corruption(disk, name, "its checksum does not match", null);
+    }
+
+    /** Tells a damaged version from that of a newer release, whose checksum would cover the newer version. */
+    private static boolean isIntactExceptForVersion(DiskFile file, Checksum checksum) throws IOException {
+        long end = file.size() - Integer.BYTES;
+        if (end < Long.BYTES || end > Integer.MAX_VALUE) {
+            return false;
+        }
+        CRC32C crc = checksum.start();
+        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, MAGIC));
+        int restBytes = (int) end - Long.BYTES;
+        int restCrc = StateInFile.scan(file, Long.BYTES, restBytes, (bytes, count) -> {});
+        ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
+        file.readFully(stored, end);
+        return stored.getInt(0) == Checksum.concat((int) crc.getValue(), restCrc, restBytes);
     }
 
     /** Returns the first invalid value, or null if there is none. The runs are checked when they are restored. */

@@ -270,6 +270,21 @@ class LogCorruptionTest {
                 .hasMessageContaining("has format 99, this release reads up to 16");
     }
 
+    /** Its checksum does not match this release's version, unlike that of a file whose version is merely damaged. */
+    @Test
+    void newerVersionOfAFileIsRejected() {
+        SimulatedDisk segment = StoppedNode.withEntries(true);
+        segment.flip(SegmentHeader.fileName(1), 11, 2);
+        segment.flip(SegmentHeader.fileName(1), 60, 1);
+        SimulatedDisk vote = StoppedNode.withEntries(true);
+        vote.flip(TermAndVote.NAME, 3, 2);
+        vote.flip(TermAndVote.NAME, 20, 1);
+        assertThat(List.of(segment, vote))
+                .allSatisfy(disk -> assertThatThrownBy(() -> LogFixture.open(disk))
+                        .isInstanceOf(WrongDirectoryException.class)
+                        .hasMessageContaining("format 3, this release reads up to 1"));
+    }
+
     @Test
     void leftOverTemporaryFilesAreRemoved() {
         SimulatedDisk disk = StoppedNode.withEntries(true);

@@ -67,6 +67,30 @@ class RejoinScenariosTest {
     }
 
     @Test
+    void damagedVersionOfASnapshotIsNotTakenForANewerRelease() {
+        startCluster(3);
+        victim.core.snapshots.take();
+        scenario.step();
+        String snapshot = "snapshot-%012d.snap".formatted(victim.core.log.snapshotIndex());
+        scenario.nodes.crash(victim, false);
+        victim.disk.flip(snapshot, 7, 2);
+        scenario.nodes.start(victim);
+        assertRejoins(victim);
+    }
+
+    @Test
+    void damagedVersionInOneCopyOfTheVoteNeedsNoRejoin() {
+        startCluster(3);
+        UUID vote = victim.core.log.votedFor();
+        scenario.nodes.crash(victim, false);
+        victim.disk.flip("raft-state", 3, 2);
+        scenario.nodes.start(victim);
+        assertThat(scenario.nodes.violations).isEmpty();
+        assertThat(victim.incarnation()).isEqualTo(damagedIncarnation);
+        assertThat(victim.core.log.votedFor()).isEqualTo(vote);
+    }
+
+    @Test
     void memberThatBootstrappedItsClusterDoesNotBootstrapAnother() {
         startCluster(3);
         victim.begin = new Begin.Bootstrap();

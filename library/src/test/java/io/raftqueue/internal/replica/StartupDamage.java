@@ -26,6 +26,13 @@ enum StartupDamage {
             disk.flip(name, 40, 1);
         }
     },
+    VERSION_OF_THE_NEWEST_SEGMENT {
+        @Override
+        void apply(SimulatedDisk disk) {
+            List<String> segments = segments(disk);
+            disk.flip(segments.get(segments.size() - 1), 11, 2);
+        }
+    },
     HEADER_OF_THE_NEWEST_SEGMENT {
         @Override
         void apply(SimulatedDisk disk) {
