@@ -138,8 +138,9 @@ final class SegmentHeader {
 
     /** Tells a damaged version from that of a newer release, whose checksum would cover the newer version. */
     private static boolean isIntactExceptForVersion(ByteBuffer header, Checksum checksum) {
-        byte[] corrected =
-                ByteBuffer.wrap(header.array().clone()).putInt(8, VERSION).array();
+        byte[] corrected = new byte[BYTES];
+        header.get(0, corrected);
+        ByteBuffer.wrap(corrected).putInt(8, VERSION);
         return header.getInt(CHECKSUM_OFFSET) == checksum.of(corrected, 0, CHECKSUM_OFFSET);
     }
 
