@@ -99,7 +99,7 @@ final class LogComponents {
         this.options = options;
         this.checksum = new Checksum(incarnation);
         this.gate = new FailureGate(disk.path(), salvage);
-        this.state = openState(disk, checksum);
+        this.state = salvage ? salvageState() : openState(disk, checksum);
         this.watermark = DurableWatermark.open(disk, checksum);
         this.clock = ClockFile.open(disk, checksum);
         this.recoveredClock = clock.read();
@@ -145,6 +145,16 @@ final class LogComponents {
             return members != null && members.members().size() > 1;
         } catch (IllegalArgumentException malformed) {
             return false; // the replica reports it when it loads the snapshot
+        }
+    }
+
+    /** Messages do not depend on the term and vote, so the dry run replaces them if they are unreadable. */
+    private TermAndVote salvageState() throws IOException {
+        try {
+            return openState(disk, checksum);
+        } catch (CorruptLogException lost) {
+            reportCorruption(lost);
+            return TermAndVote.create(disk, checksum);
         }
     }
 

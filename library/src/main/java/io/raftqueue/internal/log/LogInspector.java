@@ -91,6 +91,7 @@ public final class LogInspector {
                 out.accept("no node yet: the first start ended before it wrote anything else");
                 return true;
             }
+            DataDirectory.checkTermAndVoteExist(disk, identity);
             out.accept("node " + identity.name() + ", incarnation " + identity.incarnation() + ", epoch "
                     + identity.epoch() + ", "
                     + (identity.clusterId() == null ? "in no cluster" : "cluster " + identity.clusterId()));
@@ -140,9 +141,7 @@ public final class LogInspector {
         DataDirectory.checkFormat(disk, names);
         RejoinFiles.checkNotRejoining(disk);
         if (names.contains(IdentityFile.NAME)) {
-            NodeIdentity identity = IdentityFile.read(disk);
-            DataDirectory.checkTermAndVoteExist(disk, identity);
-            return identity;
+            return IdentityFile.read(disk);
         }
         if (!names.contains(DataDirectory.FORMAT_FILE)) {
             throw new WrongDirectoryException(disk.path() + " is no data directory: it has no " + IdentityFile.NAME);

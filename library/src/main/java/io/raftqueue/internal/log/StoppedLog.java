@@ -53,6 +53,9 @@ public final class StoppedLog implements AutoCloseable {
                     || (identity.clusterId() == null && !disk.list().contains(TermAndVote.NAME))) {
                 throw new WrongDirectoryException(disk.path() + " holds no data of a cluster yet");
             }
+            if (!salvage) {
+                DataDirectory.checkTermAndVoteExist(disk, identity);
+            }
             LogOptions options = LogOptions.defaults().withTailCacheBytes(0);
             var parts = new LogComponents(
                     disk,

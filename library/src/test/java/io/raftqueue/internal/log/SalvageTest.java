@@ -7,6 +7,7 @@ import io.raftqueue.internal.log.disk.DryRunDirectory;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +48,7 @@ class SalvageTest {
                 }
             }
             f.log.sync();
+            f.directory.adoptCluster(new UUID(7, 7));
         }
         segmentOfSnapshot = files("log-", ".seg").get(files("log-", ".idx").size());
     }
@@ -88,6 +90,16 @@ class SalvageTest {
                 .hasSize(1);
     }
 
+    @Test
+    void aLostTermAndVoteLoseNothing() throws IOException {
+        SimulatedDisk missing = disk.killed();
+        missing.remove(TermAndVote.NAME);
+        assertThat(lost(missing, TermAndVote.NAME)).isEmpty();
+
+        disk.flip(TermAndVote.NAME, SlotFile.SLOT_BYTES + 20, 1);
+        assertThat(lostAfterFlipping(TermAndVote.NAME, 20, 1)).isEmpty();
+    }
+
     private List<String> files(String prefix, String suffix) {
         return disk.list().stream()
                 .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
@@ -95,10 +107,14 @@ class SalvageTest {
                 .toList();
     }
 
-    /** Returns the IDs of queue 2 that cannot be read. Queue 1 must be complete, and a start must refuse the directory. */
     private List<Long> lostAfterFlipping(String file, int at, int mask) throws IOException {
         SimulatedDisk damaged = disk.killed();
         damaged.flip(file, at, mask);
+        return lost(damaged, file);
+    }
+
+    /** Returns the IDs of queue 2 that cannot be read. Queue 1 must be complete, and a start must refuse the directory. */
+    private static List<Long> lost(SimulatedDisk damaged, String file) throws IOException {
         assertThatThrownBy(() -> LogFixture.open(damaged.killed(), LogFixture.SMALL, LogQueueModel.BODIES))
                 .hasMessageMatching("(?s).*(queue export|a newer one).*");
         try (StoppedLog stopped = StoppedLog.open(new DryRunDirectory(damaged), LogQueueModel.BODIES, true)) {
