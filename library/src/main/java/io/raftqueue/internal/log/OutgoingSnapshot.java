@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -212,12 +213,28 @@ public final class OutgoingSnapshot implements AutoCloseable {
     private TransferFormat.Opening begin() {
         // The receiver would notice damage too, but could only ask for the same bytes again.
         file.stateInFile().verify();
-        TransferredSnapshot started = pin(takenBefore.apply(file.snapshot()));
+        List<MessageRange> taken = new ArrayList<>(takenBefore.apply(file.snapshot()));
+        if (parts.damage.status().exists()) {
+            taken.removeIf(
+                    this::isDamaged); // a repair fetches only waiting messages, so the transfer would never continue
+        }
+        TransferredSnapshot started = pin(taken);
         TransferFormat.Opening begun = TransferFormat.opening(started);
         ranges = started.messages();
         moveToTail(begun);
         opening = begun;
         return begun;
+    }
+
+    private boolean isDamaged(MessageRange messages) {
+        try {
+            for (long id = messages.firstId(); id < messages.end(); id++) {
+                parts.bodies.bodies(messages.queueUid(), id, 0);
+            }
+            return false;
+        } catch (MissingBodiesException damage) {
+            return true;
+        }
     }
 
     /** Pins the messages under {@link SnapshotStore#publishing}, so that they stay readable until this transfer is closed. */
@@ -270,11 +287,13 @@ public final class OutgoingSnapshot implements AutoCloseable {
             return;
         }
         last = false;
+        // If a body is missing, the empty frame lets the read after the repair continue at this position.
+        frame = new byte[0];
+        nextFrame = position;
         MessageRange range = ranges.get(position.range());
         byte[] record = parts.bodies.record(
                 new MessageRange(range.queueUid(), position.nextId(), range.end() - position.nextId()));
         if (record == null && isClosed()) {
-            frame = new byte[0];
             last = true;
             return;
         }

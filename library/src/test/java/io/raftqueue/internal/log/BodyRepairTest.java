@@ -285,6 +285,41 @@ class BodyRepairTest {
     }
 
     @Test
+    void aTransferThatMetDamageContinuesWithTheSameBytesAfterTheRepair() {
+        Node peer = filled(BodyRepairTest::mixed);
+        byte[] stream = peer.log.openSnapshotSource(snapshot -> List.of()).read(0, 1 << 20);
+        var node = new Node(peer.disk.killed());
+        flip(node.disk, 3, 15);
+        OutgoingSnapshot transfer = node.log.openSnapshotSource(snapshot -> List.of());
+        assertThatThrownBy(() -> transfer.read(0, 1 << 20)).isInstanceOf(MissingBodiesException.class);
+        node.repairFrom(peer);
+
+        assertThat(transfer.read(stream.length - 100, 1 << 20)).hasSize(100);
+        assertThat(transfer.read(0, 1 << 20)).isEqualTo(stream);
+    }
+
+    /** No repair fetches a message that has left its queue, so the transfer would wait in vain. */
+    @Test
+    void aTransferOmitsTheTakesWhoseMessagesAreDamaged() {
+        Node node = filled(BodyRepairTest::mixed);
+        flip(node.disk, 1, 2);
+        node.verify();
+        node.model.take(1, 4);
+        node.snapshot();
+        var damaged = new MessageRange(1, 1, 2);
+        var intact = new MessageRange(3, 1, 1);
+        node.model.take(3, 1);
+        node.snapshot();
+        Node peer = filled(BodyRepairTest::mixed);
+        BodyRepair repair = node.log.repair();
+        repair.store(repair.missing(), peer.log.repair().read(repair.missing()));
+
+        OutgoingSnapshot transfer = node.log.openSnapshotSource(snapshot -> List.of(damaged, intact));
+        transfer.read(0, 1 << 20);
+        assertThat(transfer.pinnedMessages()).contains(intact).doesNotContain(damaged);
+    }
+
+    @Test
     void compactionLeavesADamagedFileToTheRepair() {
         Node peer = filled(BodyRepairTest::mixed);
         var node = new Node(peer.disk.killed());
