@@ -102,7 +102,7 @@ public final class LogDamage {
         return toleratedAtStart;
     }
 
-    /** Whether recovery may continue without this file. One that seems to have a newer format must be known to be damaged. */
+    /** Whether recovery may continue without this file. If its version is a newer release's, only if it is recorded as damaged. */
     synchronized boolean mayBeSetAside(String name, LogException error) {
         return toleratedAtStart && (error instanceof CorruptLogException || names.contains(name));
     }
@@ -242,7 +242,11 @@ public final class LogDamage {
         }
     }
 
-    /** Durably records that bodies are about to lose their files. */
+    /**
+     * Durably records that bodies will be missing, before the caller deletes their files or forgets their locations.
+     *
+     * @param discardedSnapshot see {@link Status#discardedBefore}; 0 if the cause is damage
+     */
     synchronized void beforeLosingBodies(long discardedSnapshot) throws IOException {
         var content = new DamageFile.Content(Math.max(discardedBefore, discardedSnapshot), List.copyOf(names));
         parts.reserve.useFor(() -> file.write(content));

@@ -41,8 +41,9 @@ final class RejoinFiles {
         if (!old.incarnation().equals(marker.damagedIncarnation())) {
             return;
         }
-        // Files beside a complete renamed log are from an interrupted step 4, or from a new log that was damaged in
-        // turn.
+        // The copy of the identity is written last, so it shows that the old log is completely renamed.
+        // Log files without the prefix are then deleted: they are from an interrupted step 4,
+        // or from a new log that was damaged before it had caught up.
         boolean keep = !disk.list().contains(OLD_IDENTITY);
         for (String name : disk.list()) {
             if (belongsToLog(name) && keep) {

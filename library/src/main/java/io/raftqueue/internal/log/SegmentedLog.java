@@ -320,7 +320,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return parts.watermark.committed();
     }
 
-    /** Returns the least space that {@link #discardBodies} frees after a snapshot of this entry. */
+    /** Returns a lower bound of the bytes that {@link #discardBodies} would free if the newest snapshot had this index. */
     public long discardableBytes(long snapshotIndex) {
         Segment active = parts.segments.active();
         long bytes = 0;

@@ -32,14 +32,17 @@ public final class LeaderSearch {
     private final @Nullable String joinAddress;
     private final UUID sender;
     private final Set<String> addresses = new TreeSet<>();
-    /** By then a leader has stepped down if its majority included this node, for example because another one is damaged too. */
+    /**
+     * Responses count from this time on. A leader that has no majority without this node has stepped down by then, and this node's
+     * log may be needed to recover such a cluster.
+     */
     private final long provenAt;
 
     private final long contactDeadline;
     private final long deadline;
     private @Nullable String leaderAddress;
 
-    /** @param sender not the node's incarnation, so that the others do not consider it up */
+    /** @param sender a random ID for the requests. With this node's incarnation, the other members would consider it up */
     public LeaderSearch(
             NodeIdentity identity, String ownAddress, Begin begin, ConsensusOptions timeouts, UUID sender, long now) {
         this.identity = identity;

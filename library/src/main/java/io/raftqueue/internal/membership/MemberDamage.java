@@ -29,7 +29,10 @@ public final class MemberDamage {
         damagedAt.put(member, now);
     }
 
-    /** Only a member that still reports, but no damage, is repaired. One that is down keeps its damage. */
+    /**
+     * Handles a member's periodic report, which a damaged member sends together with a notice of its damage. The member counts as
+     * repaired once reports arrive without those notices, so one that is down still counts as damaged.
+     */
     void onReport(UUID member, long now) {
         damagedAt.computeIfPresent(member, (same, at) -> now - at >= REPEAT_NANOS ? null : at);
     }

@@ -156,9 +156,8 @@ final class SnapshotSchedule {
                     LOG.warn("{}: {}", env.self().name(), full.getMessage());
                 }
                 done.completeExceptionally(full);
-            } catch (
-                    MissingBodiesException
-                            missing) { // the previous snapshot is damaged, and the next attempt does without it
+            } catch (MissingBodiesException missing) {
+                // The previous snapshot is damaged, and the next attempt does not read it.
                 done.completeExceptionally(missing);
             } catch (RuntimeException | Error e) { // the log has failed, and so has the node; or memory ran out
                 done.completeExceptionally(e);

@@ -316,7 +316,10 @@ final class SnapshotTransfers {
                 new SpaceReport(transfer.source.index(), transfer.source.term(), transfer.diskBytes, mayDelete));
     }
 
-    /** Reads a further part of the messages, because only their bodies tell their sizes. The transfer does not time out meanwhile. */
+    /**
+     * Reads the next part of the snapshot's messages to add up their sizes. The transfer does not time out meanwhile. The follower
+     * discards its bodies only after it has learned the total, so this also proves that the leader can read every one of them.
+     */
     private void measure(Outgoing transfer, long now) {
         transfer.reads++;
         transfer.pausedUntil = windowPerTransfer() < 1 ? now + MAX_PAUSE_NANOS : now;

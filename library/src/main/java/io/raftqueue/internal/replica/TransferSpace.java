@@ -30,7 +30,7 @@ final class TransferSpace {
     private final CurrentState state;
     private final SnapshotSchedule snapshots;
 
-    /** The index of the snapshot that did not fit, or 0. It outlasts the transfer, because the leader soon begins another. */
+    /** The index of the snapshot that did not fit, or 0. It stays set when a transfer times out, because the next will not fit either. */
     private long blockedIndex;
     /** Whether the last chunk did not fit. */
     private boolean full;
@@ -126,6 +126,7 @@ final class TransferSpace {
         }
         long discardable = log.discardableBytes(state.get().appliedIndex());
         boolean fits = discardable > 0 && needed <= capacity + discardable;
+        // The snapshot's last entry is committed, so a node without it cannot be elected.
         boolean lacksLastEntry = report.index() > log.committedIndex() && log.termAt(report.index()) != report.term();
         if (fits && lacksLastEntry && report.mayDelete()) {
             LOG.warn(
@@ -146,7 +147,12 @@ final class TransferSpace {
                         + " messages; free some space, enlarge the disk, or drain the queues";
     }
 
-    /** If the disk is too full for its own snapshot, the files before the previous one make room for a second attempt. */
+    /**
+     * Writes a snapshot of this node's state, and deletes the files before the newest snapshot.
+     *
+     * @param mayRepeat whether to do both again if the snapshot did not fit. The deletion has then freed only the files before
+     *     the previous snapshot, which may be enough to write the new one
+     */
     private void discardBodies(boolean mayRepeat) {
         deleting = true;
         var unused = snapshots

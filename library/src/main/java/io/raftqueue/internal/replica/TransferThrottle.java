@@ -64,8 +64,8 @@ final class TransferThrottle {
         }
         adjustedAt = now;
         long delay = samples > 0 ? totalNanos / samples : timedIndex != 0 ? now - timedSince : 0;
-        // A delay that persists at the smallest window has another cause, such as larger sends, so it becomes the usual
-        // one.
+        // A delay that persists at the smallest window has another cause, such as larger sends.
+        // It therefore becomes the usual delay.
         if (samples > 0 && (!transferring || window == MIN_WINDOW)) {
             usualNanos += (delay - usualNanos) / (usualNanos == 0 ? 1 : USUAL_INTERVALS);
         }
