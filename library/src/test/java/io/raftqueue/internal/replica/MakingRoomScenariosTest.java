@@ -174,6 +174,19 @@ class MakingRoomScenariosTest {
         assertDeletesNothing("all members are upgraded");
     }
 
+    @Test
+    void followerThatHasMadeRoomIsNotElectedAndCatchesUpFromTheNextLeader() {
+        startCluster();
+        fallBehind(1);
+        lagging.start();
+        scenario.within(10, lagging.core::isDamaged);
+        scenario.nodes.crash(leader, false);
+
+        scenario.within(30, () -> lagging.leads() || third.leads());
+        assertThat(lagging.leads()).isFalse();
+        assertCatchesUp();
+    }
+
     /** The change that replaces the third member is not committed until the follower has caught up. */
     @Test
     void followerMakesRoomWhileAMembershipChangeWaitsForIt() {
