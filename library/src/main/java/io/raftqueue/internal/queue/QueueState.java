@@ -58,6 +58,9 @@ public final class QueueState {
     /** The offset of the cluster wall clock from cluster time, in milliseconds. */
     private long wallClockOffset;
 
+    /** The highest epoch of the closed sessions that were dropped, or -1. It fences every node that has no session. */
+    private long droppedEpoch;
+
     private long copiedBytes;
 
     public QueueState() {
@@ -73,7 +76,7 @@ public final class QueueState {
     }
 
     QueueState(int maxQueues, IntFunction<Rules> byLevel) {
-        this(0, 0, 0, new TreeSet<>(), new TreeMap<>(), new Queues(maxQueues, CommandCodec.LEVEL_1, byLevel));
+        this(0, 0, 0, new TreeSet<>(), new TreeMap<>(), -1, new Queues(maxQueues, CommandCodec.LEVEL_1, byLevel));
     }
 
     QueueState(
@@ -82,12 +85,14 @@ public final class QueueState {
             long wallClockOffset,
             SortedSet<UUID> members,
             SortedMap<UUID, Session> sessions,
+            long droppedEpoch,
             Queues queues) {
         this.appliedIndex = appliedIndex;
         this.time = time;
         this.wallClockOffset = wallClockOffset;
         this.members = members;
         this.sessions = sessions;
+        this.droppedEpoch = droppedEpoch;
         this.queues = queues;
     }
 
@@ -189,8 +194,9 @@ public final class QueueState {
         if (!members.isEmpty() && !members.contains(batch.node())) {
             return new BatchResult.Fenced(-1);
         }
-        if (session != null && batch.epoch() < session.epoch()) {
-            return new BatchResult.Fenced(session.epoch());
+        long epoch = session == null ? droppedEpoch : session.epoch();
+        if (batch.epoch() < epoch) {
+            return new BatchResult.Fenced(epoch);
         }
         long last = session == null || batch.epoch() > session.epoch() ? 0 : session.lastSerial();
         if (batch.serial() > last + 1) {
@@ -207,7 +213,8 @@ public final class QueueState {
      * applied, at the same index on every member. Until the first call, any node may open a session.
      *
      * <p>A closed session is fenced with the next epoch rather than deleted. Otherwise old batches would be reapplied
-     * when a removed member rejoins, or when they arrive late. Only the last {@link Session#MAX_CLOSED} are kept.
+     * when a removed member rejoins, or when they arrive late. Only the last {@link Session#MAX_CLOSED} are kept;
+     * {@link #droppedEpoch} fences the others.
      *
      * @param incarnations all members, both voters and learners
      */
@@ -235,7 +242,14 @@ public final class QueueState {
                 .sorted(Comparator.comparingLong(session -> session.getValue().closedAt()))
                 .map(Map.Entry::getKey)
                 .toList();
-        closed.subList(0, Math.max(0, closed.size() - Session.MAX_CLOSED)).forEach(node -> sessions.remove(node));
+        for (UUID node : closed.subList(0, Math.max(0, closed.size() - Session.MAX_CLOSED))) {
+            droppedEpoch = Math.max(droppedEpoch, sessionEpoch(node));
+            sessions.remove(node);
+        }
+    }
+
+    long droppedEpoch() {
+        return droppedEpoch;
     }
 
     /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */
@@ -269,10 +283,10 @@ public final class QueueState {
         return session == null || session.epoch() != epoch ? 0 : session.lastSerial();
     }
 
-    /** Returns the current epoch of the node's session, or -1 if it never had one. Older epochs are fenced. */
+    /** Returns the epoch below which the node's batches are fenced: that of its session, if it has one. May be -1. */
     public long sessionEpoch(UUID node) {
         Session session = sessions.get(node);
-        return session == null ? -1 : session.epoch();
+        return session == null ? droppedEpoch : session.epoch();
     }
 
     /** Returns the stats of a queue, or null if it does not exist. */

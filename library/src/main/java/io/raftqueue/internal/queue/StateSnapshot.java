@@ -27,6 +27,7 @@ import java.util.function.IntFunction;
  *              node 16 bytes, varint epoch, varint last serial (0: fenced, because the member was removed),
  *              (11) if fenced, varint index of the removal,
  *              varint number of cached results, each: varint length, bytes as ResultCodec writes them
+ * dropped (11) varint highest epoch of the closed sessions that were dropped, plus 1
  * limits     varint maximum number of queues
  * floors     varint next queue uid, varint first id of the next queue
  * secret (5) varint, 0: none yet
@@ -95,10 +96,18 @@ final class StateSnapshot {
 
     static QueueState read(WireReader in, IntFunction<Rules> byLevel) {
         Head head = readHead(in);
+        long droppedEpoch =
+                head.version() < CommandCodec.LEVEL_11 ? -1 : in.getVarint(0, Long.MAX_VALUE, "dropped epoch") - 1;
         Queues queues = Queues.read(in, head.version(), byLevel);
         in.end();
         return new QueueState(
-                head.appliedIndex(), head.time(), head.wallClockOffset(), head.members(), head.sessions(), queues);
+                head.appliedIndex(),
+                head.time(),
+                head.wallClockOffset(),
+                head.members(),
+                head.sessions(),
+                droppedEpoch,
+                queues);
     }
 
     /** Reads a snapshot only as far as its sessions, which are small whatever the queues hold. */
@@ -126,6 +135,9 @@ final class StateSnapshot {
         for (Map.Entry<UUID, Session> session : state.sessions().entrySet()) {
             out.putUuid(session.getKey());
             session.getValue().write(out, state.level());
+        }
+        if (state.level() >= CommandCodec.LEVEL_11) {
+            out.putVarint(state.droppedEpoch() + 1);
         }
         state.queues().write(image);
     }

@@ -98,11 +98,8 @@ final class AppliedResults {
     /** Called after a snapshot has replaced the state. It holds the results of this member's recent batches. */
     void onSnapshotInstalled() {
         long sessionEpoch = state.get().sessionEpoch(self);
-        List<Long> inFlight = session.serialsInFlight();
-        // An earlier batch was applied, so the state had a session, and has forgotten it since this member's removal.
-        boolean forgotten = sessionEpoch < 0 && !inFlight.isEmpty() && inFlight.get(0) > 1;
-        if (sessionEpoch > session.epoch() || forgotten) {
-            session.onEndedInSnapshot(Math.max(sessionEpoch, session.epoch()));
+        if (sessionEpoch > session.epoch()) {
+            session.onEndedInSnapshot(sessionEpoch);
         }
         for (long serial : session.serialsInFlight()) {
             if (serial <= state.get().lastSerial(self, session.epoch())) {

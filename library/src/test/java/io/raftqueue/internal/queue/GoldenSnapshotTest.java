@@ -441,6 +441,27 @@ class GoldenSnapshotTest {
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
     }
 
+    @Test
+    void level11HasTheRemovalIndexOfAClosedSessionAndTheDroppedEpoch() {
+        byte[] pinned = new GoldenBytes("/golden/sessions-v11.txt").bytes("closed");
+        assertThat(withClosedSession(CommandCodec.LEVEL_11)).startsWith(pinned);
+    }
+
+    @Test
+    void level10HasNeitherInAClosedSession() {
+        byte[] pinned = new GoldenBytes("/golden/sessions-v11.txt").bytes("level10");
+        assertThat(withClosedSession(CommandCodec.LEVEL_10)).startsWith(pinned);
+    }
+
+    private static byte[] withClosedSession(int level) {
+        QueueState state = new QueueState();
+        apply(state, level, 3, new Command.Purge("q"));
+        state.advance(4, 4_000);
+        state.retainSessions(Set.of(TWO));
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+        return state.snapshot();
+    }
+
     private static MessageBody ofTenant(String tenant) {
         return new MessageBody(new byte[5], "text/plain", Map.of("raftqueue.tenant", tenant), 3, null);
     }

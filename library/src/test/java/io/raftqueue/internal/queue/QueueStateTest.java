@@ -185,18 +185,27 @@ class QueueStateTest {
     @ParameterizedTest
     @ValueSource(ints = {CommandCodec.LEVEL_10, CommandCodec.LEVEL_11})
     @Tag("heavy")
-    void fromLevel11OnlyTheLatestRemovedMembersStayFenced(int level) {
-        int last = Session.MAX_CLOSED + 2;
-        for (int i = 1; i <= last; i++) {
-            var member = new UUID(0, -i); // the oldest sorts last
+    void aFirstBatchStaysFencedAfterAnyNumberOfRemovals(int level) {
+        List<Command> purge = List.of(new Command.Purge("q"));
+        var first = new CommandBatch(level, NODE, 7, 1, purge);
+        state.retainSessions(Set.of(NODE));
+        state.apply(1, 0, first, Changes.NONE);
+        for (int i = 2; i <= Session.MAX_CLOSED + 2; i++) {
+            var member = new UUID(-1, -i); // the oldest sorts last
             state.retainSessions(Set.of(member));
-            state.apply(i, 0, new CommandBatch(level, member, 1, 1, List.of(new Command.Purge("q"))), Changes.NONE);
-            state = i == last - 1 ? QueueState.restore(state.snapshot()) : state;
+            state.apply(i, 0, new CommandBatch(level, member, 7 + i, 1, purge), Changes.NONE);
         }
 
-        assertThat(state.sessionEpoch(new UUID(0, -1))).isEqualTo(level == CommandCodec.LEVEL_10 ? 2 : -1);
-        assertThat(state.sessionEpoch(new UUID(0, -2))).isEqualTo(2);
-        assertThat(state.sessionEpoch(new UUID(0, 1 - last))).isEqualTo(2);
+        QueueState restored = QueueState.restore(state.snapshot());
+        restored.retainSessions(Set.of(NODE));
+
+        long next = restored.sessionEpoch(NODE);
+        assertThat(restored.apply(2_000, 0, first, Changes.NONE)).isEqualTo(new BatchResult.Fenced(next));
+        assertThat(restored.sessions().containsKey(NODE)).isEqualTo(level == CommandCodec.LEVEL_10);
+        assertThat(restored.sessions().containsKey(new UUID(-1, -2))).isEqualTo(level == CommandCodec.LEVEL_10);
+        assertThat(restored.sessions()).containsKey(new UUID(-1, -3));
+        assertThat(restored.apply(2_001, 0, new CommandBatch(level, NODE, next, 1, purge), Changes.NONE))
+                .isInstanceOf(BatchResult.Applied.class);
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
@@ -31,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -407,6 +409,34 @@ class ClientSessionTest {
         assertThat(b).isCompletedWithValue(SENT);
         applyBatch(2);
         assertThat(c).isCompletedWithValue(SENT);
+    }
+
+    /** The snapshot no longer shows whether the first batch was applied, so a resend could apply it twice. */
+    @Test
+    @Tag("heavy")
+    void aSnapshotThatHasDroppedTheSessionEndsItsFirstBatchAsUnknown() {
+        CompletableFuture<Result> first = sent("a");
+        QueueState state = core.state();
+        for (int i = 0; i <= 1_001; i++) {
+            UUID member = i == 0 ? IsolatedCore.SELF : new UUID(9, i);
+            state.retainSessions(Set.of(member));
+            var batch =
+                    new CommandBatch(CommandCodec.LEVEL, member, session.epoch(), 1, List.of(new Command.Purge("q")));
+            state.apply(state.appliedIndex() + 1, 0, batch, Changes.NONE);
+        }
+        state.retainSessions(Set.of(IsolatedCore.SELF));
+        serials();
+
+        new AppliedResults(core.env, core.membership, core.state, session, core.takes, core.snapshots.unread, core::now)
+                .onSnapshotInstalled();
+
+        assertThat(failure(first)).isInstanceOf(OutcomeUnknownException.class);
+        CompletableFuture<Result> next = sent("b");
+        assertThat(forwarded).singleElement().satisfies(batch -> {
+            var outcome = state.apply(state.appliedIndex() + 1, 0, batch, Changes.NONE);
+            session.onApplied(batch.serial(), ((BatchResult.Applied) outcome).results());
+        });
+        assertThat(next).isCompletedWithValue(SENT);
     }
 
     @Test
