@@ -1,6 +1,9 @@
 package io.raftqueue.internal.membership;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
+import io.raftqueue.MembershipException;
+import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.net.PeerMessage.Admin;
@@ -8,6 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds the listed instances to a cluster that has none of them, as after the recovery of a standby's directory. They look
@@ -25,12 +30,14 @@ final class ListedJoins {
     private final MembershipRequests requests;
     private final Map<String, String> namesByAddress;
     private final Map<String, Attempt> attemptsByAddress = new HashMap<>();
+    private final LimitedWarnings warnings;
 
     ListedJoins(LocalNode self, Consensus consensus, ClusterIdentity cluster, MembershipRequests requests) {
         this.consensus = consensus;
         this.cluster = cluster;
         this.requests = requests;
         this.namesByAddress = self.voters() > 0 ? new MembersList(self.begin()).names() : Map.of();
+        this.warnings = new LimitedWarnings(namesByAddress.size(), LoggerFactory.getLogger(ListedJoins.class)::warn);
     }
 
     void tick(long now) {
@@ -42,9 +49,22 @@ final class ListedJoins {
             if (last == null || (last.outcome().isDone() && now - last.startedAt() >= RETRY_NANOS)) {
                 var next = new Attempt(new CompletableFuture<>(), now);
                 attemptsByAddress.put(address, next);
+                var unused = next.outcome().whenComplete((outcome, failure) -> warnIfRefused(name, failure, now));
                 requests.add(Admin.Kind.JOIN, name, address, false, next.outcome(), now + TIMEOUT_NANOS, now);
             }
         });
+    }
+
+    /** A listed instance that is in another cluster may be ready there, so nothing else would reveal the split. */
+    private void warnIfRefused(String name, @Nullable Throwable failure, long now) {
+        if (failure instanceof MembershipException refusal
+                && refusal.errorCause().code() == ErrorCode.CONFLICT) {
+            warnings.add(
+                    "the listed member " + name + " cannot be added: " + refusal.getMessage()
+                            + "; if it belongs to another cluster, stop all listed members, export the messages that only"
+                            + " they have, and start each with an empty directory",
+                    now);
+        }
     }
 
     private boolean hasListedMember() {

@@ -274,6 +274,27 @@ class VoterScenariosTest {
     }
 
     @Test
+    @Tag("gate")
+    void aRemovedStandbyThatReturnsBySnapshotAppliesItsUnansweredSendOnce() {
+        Fleet fleet = withStandbys(true, 1);
+        SimulatedMember standby = fleet.node(3);
+        fleet.scenario.network = (to, message) -> to != standby;
+        CompletableFuture<Result> unanswered = fleet.send(standby, 200);
+        fleet.within(62, () -> fleet.members().equals(LISTED));
+        fleet.advance(30); // more traffic than the log retains
+        standby.installedAt = -1;
+
+        fleet.scenario.network = (to, message) -> true;
+        fleet.within(10, unanswered::isDone);
+        fleet.awaitReady(List.of(standby));
+
+        assertThat(standby.installedAt).isPositive();
+        assertThat(refusal(fleet, unanswered)).contains("outcome unknown");
+        assertThat(fleet.scenario.awaitResult(fleet.send(standby, 10))).isInstanceOf(Result.Sent.class);
+        fleet.checkMessages();
+    }
+
+    @Test
     void anInstanceRejoinsOnItsOldDirectoryAfterAllOthersWereReplaced() {
         var fleet = new Fleet(1, 3, false);
         List<SimulatedMember> blue = fleet.running();
@@ -412,18 +433,47 @@ class VoterScenariosTest {
         }
     }
 
+    private static void stopAllAndRecover(Fleet fleet, SimulatedMember survivor) {
+        fleet.scenario.awaitResult(fleet.send(survivor, 10));
+        fleet.running().forEach(fleet::kill);
+        fleet.nodes.restored();
+        try (DataDirectory directory = DataDirectory.open(survivor.disk, "", () -> new UUID(0, 0))) {
+            directory.beginGeneration(new UUID(7, 7));
+        }
+        survivor.disk = survivor.disk.restarted();
+    }
+
+    /** The application's instances then serve different queues, and all of them are ready. */
+    @Test
+    void aRecoveredStandbyWarnsIfTheListedMembersHaveFormedAnotherCluster() {
+        Fleet fleet = withStandbys(true, 1);
+        SimulatedMember standby = fleet.node(3);
+        stopAllAndRecover(fleet, standby);
+        for (SimulatedMember listed : fleet.nodes.members.subList(0, 3)) {
+            fleet.nodes.wipe(listed);
+            fleet.start(listed);
+        }
+        fleet.scenario.advance(4);
+
+        try (var log = new LoggedLines("io.raftqueue.internal.membership")) {
+            fleet.start(standby);
+            fleet.scenario.advance(8);
+
+            assertThat(log.drain())
+                    .filteredOn(
+                            line -> line.startsWith("WARN") && line.contains("node0 at host0:3001 belongs to cluster"))
+                    .singleElement()
+                    .asString()
+                    .contains("empty directory");
+        }
+    }
+
     /** The listed members would otherwise bootstrap a second cluster, without the recovered messages. */
     @Test
     void emptyListedMembersJoinARecoveredStandby() {
         Fleet fleet = withStandbys(true, 1);
         SimulatedMember standby = fleet.node(3);
-        fleet.scenario.awaitResult(fleet.send(standby, 10));
-        fleet.running().forEach(fleet::kill);
-        fleet.nodes.restored();
-        try (DataDirectory directory = DataDirectory.open(standby.disk, "", () -> new UUID(0, 0))) {
-            directory.beginGeneration(new UUID(7, 7));
-        }
-        standby.disk = standby.disk.restarted();
+        stopAllAndRecover(fleet, standby);
         fleet.start(standby);
         fleet.awaitReady(List.of(standby));
 
