@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
+import io.raftqueue.MessageOutcome;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SettingKey;
+import io.raftqueue.Subscription;
+import io.raftqueue.Tls;
+import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.member.MemberNode;
@@ -18,13 +23,19 @@ import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.replica.runtime.TransportChoice;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.TestAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,7 +65,11 @@ class VotersClusterTest {
     }
 
     private static RaftQueue<String> orders(RaftNode node) {
-        return node.queue("orders", PayloadCodec.string()).withTimeout(TIMEOUT);
+        return queue(node, "orders");
+    }
+
+    private static RaftQueue<String> queue(RaftNode node, String name) {
+        return node.queue(name, PayloadCodec.string()).withTimeout(TIMEOUT);
     }
 
     /** Waits until each running node is ready, and sends through it. */
@@ -161,7 +176,82 @@ class VotersClusterTest {
         }
     }
 
+    /** All nodes share one certificate, for the id {@code *}. */
+    @Test
+    @Tag("slow")
+    void workersAndWaitsOnAStandbyOutlastItsRemoval() throws Exception {
+        var clock = new ManualClock();
+        Tls tls = Tls.pem(new TestAuthority("shop").member("*").writeTo(directory.resolve("any-node.pem")));
+        List<String> addresses = new ArrayList<>(ReplicasFixture.freeAddresses(4));
+        List<MemberNode> running = new ArrayList<>();
+        String behindLink = addresses.get(3);
+        var jobMayFinish = new CompletableFuture<Void>();
+        try (FaultProxy link = FaultProxy.tcp(behindLink)) {
+            addresses.set(3, link.address());
+            IntStream.range(0, 4)
+                    .forEach(node -> running.add(start(node, addresses, node == 3 ? behindLink : null, tls, clock)));
+            MemberNode voter = running.get(0);
+            MemberNode standby = running.get(3);
+            runUntil(
+                    clock,
+                    running,
+                    () -> running.stream().allMatch(node -> node.status().ready()));
+            List<String> handled = new CopyOnWriteArrayList<>();
+            long first = call(clock, running, () -> {
+                orders(voter).set(SettingKey.KEEP_OUTCOMES.to(Duration.ofHours(1)));
+                queue(voter, "events").addSubscription(Subscription.of("orders"));
+                return orders(voter).send("held");
+            });
+            Worker worker = call(
+                    clock,
+                    running,
+                    () -> orders(standby).subscribe(1, job -> {
+                        handled.add(job.payload());
+                        jobMayFinish.join();
+                    }));
+            runUntil(clock, running, () -> !handled.isEmpty());
+            var outcome = orders(standby).outcomeAsync(first, Duration.ofMinutes(10));
+            var reply = new FutureTask<>(queue(standby, "replies")::take);
+            new Thread(reply).start();
+
+            link.freeze();
+            runUntil(clock, running, () -> members(voter).equals(LISTED));
+            call(clock, running, () -> queue(voter, "replies").send("reply"));
+            var published = queue(standby, "events").sendAsync("published");
+            link.cut();
+            link.thaw();
+            runUntil(clock, running, () -> published.isDone() && members(voter).contains("node04"));
+            jobMayFinish.complete(null);
+            runUntil(clock, running, () -> outcome.isDone() && reply.isDone() && handled.contains("published"));
+            runUntil(clock, running, () -> standby.status().ready());
+
+            assertThat(published).isCompleted();
+            assertThat(reply.get()).isEqualTo("reply");
+            assertThat(outcome.join().state()).isEqualTo(MessageOutcome.State.DONE);
+            assertThat(handled).as("only the expired lease repeats a job").containsOnlyOnce("published");
+            call(clock, running, () -> {
+                worker.close();
+                return null;
+            });
+        } finally {
+            jobMayFinish.complete(null);
+            running.forEach(MemberNode::crash);
+        }
+    }
+
+    /** Runs a blocking call while the clock advances. */
+    private static <T> T call(ManualClock clock, List<MemberNode> nodes, Supplier<T> call) {
+        var result = CompletableFuture.supplyAsync(call, task -> new Thread(task).start());
+        runUntil(clock, nodes, result::isDone);
+        return result.join();
+    }
+
     private MemberNode start(int node, List<String> addresses, ManualClock clock) {
+        return start(node, addresses, null, null, clock);
+    }
+
+    private MemberNode start(
+            int node, List<String> addresses, @Nullable String bindAddress, @Nullable Tls tls, ManualClock clock) {
         String id = ClusterFixture.id(node + 1);
         var list = new Begin.Members(IntStream.range(0, 3)
                 .mapToObj(i -> LISTED.get(i) + "=" + addresses.get(i))
@@ -172,7 +262,7 @@ class VotersClusterTest {
                         directory.resolve(id),
                         list,
                         addresses.get(node),
-                        null,
+                        bindAddress,
                         "",
                         TIMEOUT,
                         1 << 20,
@@ -180,7 +270,8 @@ class VotersClusterTest {
                         0,
                         false,
                         false,
-                        List.of()),
+                        List.of(),
+                        tls),
                 new TransportChoice(TestTransport.SELECTED, null),
                 new Timing(clock, Timing.DEFAULT.electionTimeout()),
                 HeapBudget.ofThisProcess(),
