@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.MessageOutcome;
+import io.raftqueue.NodeDirectory;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
@@ -25,6 +26,8 @@ import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.time.ManualClock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.TestAuthority;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +98,10 @@ class VotersClusterTest {
     }
 
     private ClusterFixture cluster(int nodes) {
+        return cluster(directory, nodes);
+    }
+
+    private static ClusterFixture cluster(Path directory, int nodes) {
         return new ClusterFixture(directory, nodes)
                 .with((node, builder) -> builder.voters(3).jmx(false).diskWatermarkBytes(0));
     }
@@ -173,6 +180,31 @@ class VotersClusterTest {
                                     + " for a minute");
         } finally {
             running.forEach(MemberNode::crash);
+        }
+    }
+
+    @ParameterizedTest(name = "as node0{0}")
+    @ValueSource(ints = {2, 4})
+    @Tag("slow")
+    void aStandbysBackupIsRestoredAsAListedOrUnlistedInstance(int restored) throws Exception {
+        var backup = new ByteArrayOutputStream();
+        try (ClusterFixture old = cluster(4)) {
+            String[] list = List.of(old.members()).subList(0, 3).toArray(String[]::new);
+            IntStream.rangeClosed(1, 4).forEach(node -> old.startAt(node, builder -> builder.members(list)));
+            sendThroughAll(old);
+            old.node(4).backup(backup);
+        }
+        try (ClusterFixture next = cluster(directory.resolve("next"), 4)) {
+            String[] list = List.of(next.members()).subList(0, 3).toArray(String[]::new);
+            NodeDirectory.at(next.directory(restored)).restore(new ByteArrayInputStream(backup.toByteArray()));
+            next.startAt(restored, builder -> builder.members(list)).awaitReady(TIMEOUT);
+            IntStream.rangeClosed(1, 4)
+                    .filter(node -> node != restored)
+                    .forEach(node -> next.startAt(node, builder -> builder.members(list)));
+            sendThroughAll(next);
+
+            await().atMost(TIMEOUT).until(() -> voters(next.node(4)), LISTED::equals);
+            assertAllDelivered(next.node(1));
         }
     }
 

@@ -31,7 +31,9 @@ class MemberTrustTest {
         "urn:raftqueue:shop:node01 node01.test, urn:raftqueue:shop:node02 urn:raftqueue:test:node02, urn:raftqueue:shop:node02",
         "node01.queue.internal localhost, node02.queue.internal, node02.queue.internal",
         "Node01.Queue.internal, node02.queue.INTERNAL, node02.queue.internal",
-        "*.queue.internal, *.queue.internal, *.queue.internal"
+        "*.queue.internal, *.queue.internal, *.queue.internal",
+        "urn:raftqueue:shop:node01, urn:raftqueue:shop:*, urn:raftqueue:shop:*",
+        "urn:raftqueue:shop:*, urn:raftqueue:shop:node02, urn:raftqueue:shop:node02"
     })
     void namesOfSameClusterAreAccepted(String localNames, String peerNames, String ids) throws CertificateException {
         assertThat(idsFor(localNames, "node01", peerNames)).isEqualTo(ids);
@@ -44,7 +46,10 @@ class MemberTrustTest {
         "node01.queue.internal, node02.internal",
         "node01.queue.internal, urn:raftqueue:queue.internal:node02",
         "node01.queue.internal web.internal, mail.internal",
-        "urn:raftqueue:shop:node01, localhost"
+        "urn:raftqueue:shop:node01, localhost",
+        "urn:raftqueue:shop:*, urn:raftqueue:test:*",
+        "urn:raftqueue:shop:*, urn:raftqueue:*:*",
+        "urn:raftqueue:shop:* *.app-nodes, web.app-nodes"
     })
     void namesOfOtherClustersAreRejected(String localNames, String peerNames) {
         assertThatThrownBy(() -> idsFor(localNames, "node01", peerNames))
@@ -52,7 +57,7 @@ class MemberTrustTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"urn:raftqueue:shop:node02", "node02.queue.internal", "localhost"})
+    @CsvSource({"urn:raftqueue:shop:node02", "urn:raftqueue:shop:node*", "node02.queue.internal", "localhost"})
     void certificateMustNameThisNode(String localNames) {
         assertThatThrownBy(() -> new MemberTrust(null, naming(localNames), "node01"))
                 .hasMessageContaining("and this node is node01: give each node a certificate of its own, with the URI"
