@@ -26,6 +26,7 @@ final class BodyCollector {
     /** The payload of each broken record after its correction. A record may hold messages of thousands of queues. */
     private final Map<RecordId, byte[]> broken = new HashMap<>();
 
+    private @Nullable CorrectedSummaries summaries;
     private long correctedBytes;
     private long bytes;
     private boolean full;
@@ -36,6 +37,16 @@ final class BodyCollector {
     }
 
     BodyCopies collect(List<MessageRange> wanted) {
+        try {
+            return collectAll(wanted);
+        } finally {
+            if (summaries != null) {
+                summaries.close();
+            }
+        }
+    }
+
+    private BodyCopies collectAll(List<MessageRange> wanted) {
         List<byte[]> intact = new ArrayList<>();
         List<byte[]> corrected = new ArrayList<>();
         long covered = 0;
@@ -56,15 +67,28 @@ final class BodyCollector {
     /** Returns the ID of the first message that it has not looked for. */
     private long collect(MessageRange range, QueueRecords intact, QueueRecords corrected) {
         QueueBodies queue = parts.messages.queue(range.queueUid());
+        long id = range.firstId();
         for (MessageRange held : parts.messages.readable(range)) {
-            for (long id = held.firstId(); queue != null && id < held.end(); ) {
+            id = readUnlocated(range.queueUid(), id, held.firstId(), corrected);
+            while (queue != null && !full && id < held.end()) {
                 id += readFrom(queue, id, held.end() - id, intact, corrected);
-                if (full) {
-                    return id;
-                }
+            }
+            if (full) {
+                return id;
             }
         }
-        return range.end();
+        return readUnlocated(range.queueUid(), id, range.end(), corrected);
+    }
+
+    /** Looks for messages without a readable location, and returns the ID of the first that it has not looked for. */
+    private long readUnlocated(long uid, long fromId, long toId, QueueRecords corrected) {
+        if (fromId >= toId) {
+            return toId;
+        }
+        if (summaries == null) {
+            summaries = new CorrectedSummaries(parts);
+        }
+        return summaries.read(uid, fromId, toId, (id, body) -> add(List.of(body), id, 1, corrected) == 1);
     }
 
     /** Reads or skips up to {@code count} messages, and returns how many. */
@@ -74,7 +98,9 @@ final class BodyCollector {
             place = parts.messages.locate(queue, id, true);
         } catch (MissingBodiesException damagedTable) {
             List<Extents.Extent> files = queue.extentsWithin(id, id + count);
-            return files.isEmpty() ? 1 : files.get(0).to() - id;
+            return files.isEmpty()
+                    ? 1
+                    : readUnlocated(queue.uid, id, files.get(0).to(), corrected) - id;
         }
         RecordId record = place == null ? null : recordAt(place);
         if (place == null || record == null) { // released or moved meanwhile
@@ -155,12 +181,7 @@ final class BodyCollector {
             CRC32C crc = cursor.startChecksum();
             crc.update(payload, 0, payload.length);
             int difference = (int) crc.getValue() ^ cursor.header().checksum();
-            int bit = Checksum.flippedBit(difference, payload.length);
-            if (bit < 0) {
-                return UNREADABLE;
-            }
-            payload[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
-            return payload;
+            return FlippedBit.correct(payload, payload.length, difference) ? payload : UNREADABLE;
         } catch (IOException badSector) {
             return UNREADABLE;
         } finally {

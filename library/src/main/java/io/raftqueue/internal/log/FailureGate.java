@@ -67,6 +67,12 @@ final class FailureGate {
         return missing != null ? missing : fail(operation, failure);
     }
 
+    /** Returns whether a reader may use its own correction of a file, and if so records the damage. Another member's copy is safer. */
+    boolean acceptCorrection(String file, CorruptLogException found) {
+        LogDamage repairs = closed || cause != null ? null : damage;
+        return repairs != null && !repairs.isRepairable() && repairs.report(file, found);
+    }
+
     /** Records a failure and returns the exception for the caller to throw. */
     LogException fail(String operation, Throwable failure) {
         if (closed) {

@@ -106,6 +106,9 @@ final class LogComponents {
         this.tail = new TailCache(options.tailCacheBytes());
         this.metadata = new MetadataCache(options.metadataCacheBytes());
         this.records = new RecordFinder(disk, checksum, metadata);
+        if (salvage) {
+            correctSnapshots();
+        }
         SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
         this.damage = new LogDamage(this, purpose == Purpose.MEMBER && hasPeers(snapshot));
         RecoveredLog read = new RecoveredLog(this, snapshot);
@@ -145,6 +148,15 @@ final class LogComponents {
             return members != null && members.members().size() > 1;
         } catch (IllegalArgumentException malformed) {
             return false; // the replica reports it when it loads the snapshot
+        }
+    }
+
+    /** A salvage can read no message without the snapshot. */
+    private void correctSnapshots() throws IOException {
+        for (String name : disk.list()) {
+            if (SnapshotFile.isName(name) && FlippedBit.correctFile(disk, name, checksum)) {
+                reportCorruption(new CorruptLogException(disk, name, -1, "one bit is flipped"));
+            }
         }
     }
 

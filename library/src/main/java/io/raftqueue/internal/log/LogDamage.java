@@ -88,6 +88,16 @@ public final class LogDamage {
         return damagedSnapshot == parts.snapshots.newest().snapshot().index();
     }
 
+    /** Called when the damaged snapshot was replaced by one of the same entry. */
+    synchronized void onSnapshotRewritten() {
+        damagedSnapshot = -1;
+    }
+
+    /** Returns the names of the damaged segments and compacted files, in ascending order. */
+    synchronized List<String> fileNames() {
+        return List.copyOf(names);
+    }
+
     /** Says whether another member may supply bodies. If none can, a call that needs a missing body fails the log. */
     public void setRepairable(boolean byPeers) {
         repairable = byPeers;

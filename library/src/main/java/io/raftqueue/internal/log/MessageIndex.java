@@ -350,6 +350,24 @@ public final class MessageIndex {
         }
     }
 
+    /** Forgets the locations that the table of this file no longer has. */
+    void unassignOmitted(Segment file) throws IOException {
+        Map<Long, List<MessageRange>> kept = new HashMap<>();
+        file.runs()
+                .forEachRange(range -> kept.computeIfAbsent(range.queueUid(), uid -> new ArrayList<>())
+                        .add(range));
+        for (QueueBodies queue : queues.values()) {
+            List<MessageRange> lost = new ArrayList<>();
+            for (Extents.Extent extent : queue.extentsWithin(0, Long.MAX_VALUE)) {
+                if (extent.file() == numberOf(file)) {
+                    new MessageRange(queue.uid, extent.from(), extent.to() - extent.from())
+                            .split(kept.getOrDefault(queue.uid, List.of()), new ArrayList<>(), lost);
+                }
+            }
+            lost.forEach(range -> subtract(queue.assign(range, Extents.NONE)));
+        }
+    }
+
     /** Returns the wanted messages that are readable, in order. */
     List<MessageRange> readable(MessageRange wanted) {
         QueueBodies queue = queues.get(wanted.queueUid());

@@ -59,7 +59,7 @@ final class RecoveredLog {
         if (!names.contains(name)) {
             return false;
         }
-        if (parts.salvage && SegmentSummary.correctFlippedBit(parts.disk, name, parts.checksum)) {
+        if (parts.salvage && FlippedBit.correctFile(parts.disk, name, parts.checksum)) {
             parts.reportCorruption(new CorruptLogException(parts.disk, name, -1, "one bit is flipped"));
         }
         TermIndex segmentTerms = new TermIndex();

@@ -2,12 +2,15 @@ package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
+import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +105,8 @@ final class RunTable {
     private int fingerprint;
 
     private volatile boolean retired;
+    /** The damaged blocks, which count as empty. */
+    private volatile Set<Integer> omitted = Set.of();
 
     private RunTable(RecordFinder files, FailureGate gate, Region region) {
         this.disk = files.disk;
@@ -286,9 +291,31 @@ final class RunTable {
         }
         try (DiskFile file = disk.open(region.file())) {
             for (int block = 0; block < blocks.size(); block++) {
-                forEach(read(file, block), blocks.cursor(block), visitor);
+                if (!omitted.contains(block)) {
+                    forEach(read(file, block), blocks.cursor(block), visitor);
+                }
             }
         }
+    }
+
+    /** Returns the blocks that are neither resident nor readable. The file must be known as damaged. */
+    Set<Integer> unreadableBlocks() throws DiskFullException {
+        Set<Integer> unreadable = new HashSet<>();
+        for (int block = resident.size(); block < blocks.size(); block++) {
+            try (DiskFile file = disk.open(region.file())) {
+                read(file, block);
+            } catch (DiskFullException noDescriptor) {
+                throw noDescriptor; // that says nothing about the file
+            } catch (MissingBodiesException | IOException damage) {
+                unreadable.add(block);
+            }
+        }
+        return unreadable;
+    }
+
+    /** From now on, treats these blocks as empty. */
+    void omit(Set<Integer> damagedBlocks) {
+        omitted = Set.copyOf(damagedBlocks);
     }
 
     private static void forEach(byte[] block, RunCursor cursor, Visitor visitor) {
@@ -348,6 +375,9 @@ final class RunTable {
     }
 
     private @Nullable Block block(int number, boolean mayBlock) {
+        if (omitted.contains(number)) {
+            return new Block(new byte[0], blocks.cursor(number));
+        }
         Block block = resident.isEmpty() ? cache.block(this, number) : resident.get(number);
         if (block != null || !mayBlock || retired) {
             return block;
@@ -371,12 +401,28 @@ final class RunTable {
         file.readFully(ByteBuffer.wrap(bytes), position);
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, bytes.length);
-        if ((int) crc.getValue() != checksums[block]) {
-            throw gate.failRead(
-                    region.file(),
-                    "reading " + region.file(),
-                    new CorruptLogException(disk, region.file(), position, "the checksum of its index does not match"));
+        int difference = (int) crc.getValue() ^ checksums[block];
+        if (difference != 0) {
+            var damage =
+                    new CorruptLogException(disk, region.file(), position, "the checksum of its index does not match");
+            boolean corrected = FlippedBit.correct(bytes, bytes.length, difference) && isValid(bytes, block);
+            if (!corrected || !gate.acceptCorrection(region.file(), damage)) {
+                throw gate.failRead(region.file(), "reading " + region.file(), damage);
+            }
         }
         return bytes;
+    }
+
+    /** Rejects most of the wider damage that passes for a flipped bit. */
+    private boolean isValid(byte[] bytes, int block) {
+        RunCursor cursor = blocks.cursor(block);
+        try {
+            for (ByteBuffer in = ByteBuffer.wrap(bytes); cursor.seekGroup(in); ) {
+                cursor.readValidGroup(in);
+            }
+        } catch (BufferUnderflowException | IllegalArgumentException | ArithmeticException invalid) {
+            return false;
+        }
+        return block + 1 == blocks.size() || cursor.uid <= blocks.cursor(block + 1).uid;
     }
 }

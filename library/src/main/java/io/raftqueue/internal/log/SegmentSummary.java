@@ -1,6 +1,5 @@
 package io.raftqueue.internal.log;
 
-import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
@@ -28,9 +27,6 @@ final class SegmentSummary {
     static final String SUFFIX = ".idx";
     private static final int MAGIC = 0x52515801;
     private static final int HEAD = 16;
-
-    /** Bounds the heap of a correction, and the chance that it mistakes other damage for a flipped bit. */
-    private static final int MAX_CORRECTED_BYTES = 8 << 20;
 
     private SegmentSummary() {}
 
@@ -99,37 +95,6 @@ final class SegmentSummary {
                 && stored.getInt(0) == Checksum.concat(checksum.of(head, 0, head.length), restCrc, rest)
                 && decode(in, segment, terms, internal);
         return valid ? new RunTable.Region(file.name(), from + in.position(), length - in.position()) : null;
-    }
-
-    /**
-     * Replaces a summary file in which one bit is flipped with the original, and returns whether it did. Nothing else tells which messages
-     * the records hold. Only for a dry run: in rare cases, other damage looks like a flipped bit.
-     */
-    static boolean correctFlippedBit(DiskDirectory dryRun, String name, Checksum checksum) throws IOException {
-        byte[] bytes;
-        try (DiskFile file = dryRun.open(name)) {
-            if (file.size() < HEAD + Integer.BYTES || file.size() > MAX_CORRECTED_BYTES) {
-                return false;
-            }
-            bytes = new byte[(int) file.size()];
-            file.readFully(ByteBuffer.wrap(bytes), 0);
-        }
-        int length = bytes.length - Integer.BYTES;
-        int difference = ByteBuffer.wrap(bytes).getInt(length) ^ checksum.of(bytes, 0, length);
-        if (Integer.bitCount(difference) == 1) { // the bit is in the checksum
-            ByteBuffer.wrap(bytes).putInt(length, checksum.of(bytes, 0, length));
-        } else {
-            int bit = Checksum.flippedBit(difference, length);
-            if (bit < 0) {
-                return false;
-            }
-            bytes[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
-        }
-        dryRun.delete(name);
-        try (DiskFile file = dryRun.create(name)) {
-            file.writeFully(ByteBuffer.wrap(bytes), 0);
-        }
-        return true;
     }
 
     private static boolean decode(ByteBuffer in, Segment segment, TermIndex terms, InternalIndex internal) {

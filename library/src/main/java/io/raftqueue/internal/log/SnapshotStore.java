@@ -127,7 +127,8 @@ final class SnapshotStore {
         try {
             parts.gate.check();
             long index = draft.snapshot().index();
-            if (index <= newest.snapshot().index() || index < summarizedUpTo) {
+            boolean rewrites = index == newest.snapshot().index() && parts.damage.isSnapshotDamaged();
+            if ((index <= newest.snapshot().index() && !rewrites) || index < summarizedUpTo) {
                 return;
             }
             if (index > parts.writer.written()) {
@@ -154,6 +155,9 @@ final class SnapshotStore {
             if (last != null) {
                 parts.messages.onRunsStored(last, RunTable.open(parts.records, parts.gate, newest.runsInFile()), index);
             }
+            if (rewrites) {
+                parts.damage.onSnapshotRewritten();
+            }
             onNewestIndexed();
             parts.messages.onSnapshotPublished(draft);
             parts.damage.refresh();
@@ -170,18 +174,17 @@ final class SnapshotStore {
         }
     }
 
-    /** If the locations in a damaged snapshot are not in memory, their bodies become missing, so that a new snapshot can be written. */
+    /** The bodies whose locations in a damaged snapshot are unreadable become missing, so that a new snapshot can be written. */
     private void dropUnreadableRuns() throws IOException {
         Segment last = parts.damage.isSnapshotDamaged() ? parts.segments.containing(newest.runsFrom()) : null;
         if (last == null || !last.hasRuns() || last.isSummarized()) {
             return;
         }
-        try {
-            last.runs().forEach((uid, group) -> {});
-        } catch (MissingBodiesException | IOException unreadable) {
+        Set<Integer> unreadable = last.runs().unreadableBlocks();
+        if (!unreadable.isEmpty()) {
             parts.damage.beforeLosingBodies(0);
-            parts.messages.unassign(Set.of(last));
-            last.replaceRuns(RunTable.empty(parts.records, parts.gate));
+            last.runs().omit(unreadable);
+            parts.messages.unassignOmitted(last);
         }
     }
 

@@ -111,8 +111,12 @@ final class Repairs {
     }
 
     private void begin(long now) {
-        if (log.damage().isSnapshotDamaged() && state.get().appliedIndex() <= log.snapshotIndex() && noOp.isDone()) {
-            noOp.submit(new PassTime("any"), now); // the next snapshot needs a later entry
+        // A snapshot of a later entry disturbs no reader of the damaged one. But a leader cannot
+        // commit that entry while its majority waits for the snapshot.
+        boolean needsEntry = log.damage().isSnapshotDamaged() && state.get().appliedIndex() == log.snapshotIndex();
+        boolean cannotCommit = needsEntry && noOp.hasFailed();
+        if (needsEntry && noOp.isDone()) {
+            noOp.submit(new PassTime("any"), now);
         }
         attempting = true;
         suppliers.clear();
@@ -120,8 +124,7 @@ final class Repairs {
                 .map(Member::incarnation)
                 .filter(member -> membership.health().isUp(member, now))
                 .forEach(suppliers::add);
-        var unused = snapshots
-                .take()
+        var unused = (cannotCommit ? snapshots.rewrite() : snapshots.take())
                 .whenComplete((done, failure) ->
                         env.raftThread().accept(() -> inBackground(disk::missing, this::copyIntact)));
     }

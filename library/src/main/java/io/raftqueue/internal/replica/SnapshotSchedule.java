@@ -118,12 +118,19 @@ final class SnapshotSchedule {
         return done == null ? CompletableFuture.completedFuture(null) : done;
     }
 
-    /** @param requested whether a caller asked for the snapshot, as a backup does */
+    /** Like {@link #take}, but also replaces a damaged snapshot of the same entry. Concurrent reads of that file may fail. */
+    CompletableFuture<Void> rewrite() {
+        return write(true);
+    }
+
     private @Nullable CompletableFuture<Void> publish(boolean requested) {
+        return state.get().appliedIndex() <= log.snapshotIndex() ? null : write(requested);
+    }
+
+    /** @param requested whether a caller asked for the snapshot, as a backup does */
+    private CompletableFuture<Void> write(boolean requested) {
         long index = state.get().appliedIndex();
-        if (index == 0 || index <= log.snapshotIndex()) {
-            return null;
-        } else if (publishing > 0 && index == lastIndex) {
+        if (publishing > 0 && index == lastIndex) {
             return latest;
         }
         CompletableFuture<Void> done = new CompletableFuture<>();

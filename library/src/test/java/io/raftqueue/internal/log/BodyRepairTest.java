@@ -378,6 +378,76 @@ class BodyRepairTest {
         node.assertWhole(file);
     }
 
+    /** Returns a single node whose tables of locations have several blocks, and are only on disk. */
+    private Node aloneWithUncachedLocations() {
+        options = options.withSegmentBytes(32 << 10).withMetadataCacheBytes(0);
+        Node node = filled(filling -> {
+            for (int queue = 1; queue <= 400; queue++) {
+                filling.model.send(queue, 1, 20);
+            }
+            filling.model.send(1, 1, 20_000);
+            for (int queue = 1; queue <= 150; queue++) {
+                filling.model.send(queue, 1, 20);
+            }
+        });
+        node.log.damage().setRepairable(false);
+        return node;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"log-,.idx", "snapshot-,.snap"})
+    @Tag("gate")
+    void aSingleNodeCorrectsAFlippedBitInItsLocations(String prefix, String suffix) {
+        Node node = aloneWithUncachedLocations();
+        String file = node.first(prefix, suffix);
+        node.disk.flip(file, usedBytes(node.disk.bytes(file)) - 100, 1);
+        node.verify();
+        node.model.send(1, 1, 20);
+        node.snapshot();
+        node.repairFrom();
+
+        assertThat(node.disk.list()).doesNotContain(file);
+        node.assertWhole(file);
+    }
+
+    @Test
+    @Tag("gate")
+    void widerDamageToTheLocationsInASnapshotLosesOnlyThoseOfItsBlock() {
+        Node node = aloneWithUncachedLocations();
+        String file = node.first("snapshot-", ".snap");
+        node.disk.flip(file, usedBytes(node.disk.bytes(file)) - 100, 0xFF);
+        node.verify();
+        node.model.send(1, 1, 20);
+        node.snapshot();
+
+        assertThat(node.log.damage().status().queues()).contains(150L).doesNotContain(1L, 50L);
+        assertThat(new Node(node.disk.killed()).log.body(50, 2)).isEqualTo(LogQueueModel.body(50, 2, 20));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("gate")
+    void membersWithAFlippedBitInTheIndexOfTheSameSegmentHealEachOther(boolean restart) {
+        Node original = aloneWithUncachedLocations();
+        String index = original.first("log-", ".idx");
+        List<Node> nodes = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            var node = new Node(original.disk.killed());
+            node.disk.flip(index, node.disk.bytes(index).length - 20 - i, 1);
+            node = restart ? new Node(node.disk.restarted()) : node;
+            node.verify();
+            node.repairFrom();
+            assertThat(node.log.damage().status().bodies())
+                    .as("one member's correction is not trusted")
+                    .isPositive();
+            nodes.add(node);
+        }
+        for (int i = 0; i < 2; i++) {
+            nodes.get(i).repairFrom(nodes.get(1 - i));
+            nodes.get(i).assertWhole("member " + i);
+        }
+    }
+
     @Test
     void aStartStillRefusesDamageInEntriesAfterTheSnapshot() {
         Node node = filled(BodyRepairTest::mixed);

@@ -64,6 +64,16 @@ class SalvageTest {
     }
 
     @Test
+    void aFlippedBitAnywhereInTheSnapshotLosesNothing() throws IOException {
+        String snapshot = files("snapshot-", ".snap").get(0);
+        for (int at = 0; at < disk.bytes(snapshot).length; at += 7) {
+            assertThat(lostAfterFlipping(snapshot, at, 1 << at % 8))
+                    .as("at %d", at)
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void aLostIndexLosesOnlyTheMessagesOfItsSegment() throws IOException {
         assertThat(lostAfterFlipping(files("log-", ".idx").get(1), 20, 0xFF))
                 .hasSizeBetween(1, LogFixture.SMALL.segmentBytes() / BYTES);

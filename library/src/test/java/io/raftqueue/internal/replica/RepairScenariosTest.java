@@ -197,6 +197,29 @@ class RepairScenariosTest {
         assertHeals(follower);
     }
 
+    /** The leader can commit no later entry for a new snapshot, because that needs the follower. */
+    @Test
+    void aLeaderReplacesTheDamagedSnapshotThatItsOnlyLiveFollowerNeeds() {
+        start(3);
+        SimulatedMember third = scenario.followers().get(1);
+        scenario.nodes.crash(follower, false);
+        fill();
+        flip(leader, 2); // the repair lets the leader's log begin after the follower's
+        awaitDamage(leader);
+        assertHeals(leader);
+        leader.core.snapshots.take();
+        scenario.advance(1);
+        scenario.nodes.crash(third, false);
+        leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.lastIndex()), 80, 1);
+
+        follower.start();
+        assertHeals(follower);
+        assertThat(leader.core.log.damage().isSnapshotDamaged()).isFalse();
+        scenario.nodes.crash(leader, true);
+        leader.start();
+        assertHeals(leader);
+    }
+
     @Test
     void discardedBodiesAreFetchedIfNoSnapshotComes() {
         startFilled(3);
