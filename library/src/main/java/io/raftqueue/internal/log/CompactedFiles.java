@@ -34,8 +34,8 @@ final class CompactedFiles {
             try {
                 file = open(name);
             } catch (CorruptLogException | WrongDirectoryException invalid) {
-                if (parts.damage.mayBeSetAside(name, invalid)) {
-                    parts.damage.setAside(name, invalid);
+                if (parts.damage.mayQuarantine(name, invalid)) {
+                    parts.damage.quarantine(name, invalid);
                 } else {
                     parts.reportCorruption(invalid);
                     damaged.add(name);

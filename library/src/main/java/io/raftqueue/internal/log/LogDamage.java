@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * cannot replace; any other damage fails the log.
  *
  * <p>A damaged file still serves its intact records. It is deleted like any other file, once {@link BodyRepair} has stored its
- * messages elsewhere. A file that a start cannot open is set aside, and deleted when nothing is missing. Thread-safe.
+ * messages elsewhere. A file that a start cannot open is quarantined, and deleted when nothing is missing. Thread-safe.
  */
 public final class LogDamage {
     private static final Logger LOG = LoggerFactory.getLogger(LogDamage.class);
@@ -53,7 +53,7 @@ public final class LogDamage {
     private final Set<String> names = new TreeSet<>();
 
     @GuardedBy("this")
-    private final Set<String> setAside = new TreeSet<>();
+    private final Set<String> quarantined = new TreeSet<>();
 
     @GuardedBy("this")
     private long discardedBefore;
@@ -113,13 +113,13 @@ public final class LogDamage {
     }
 
     /** Whether recovery may continue without this file. If its version is a newer release's, only if it is recorded as damaged. */
-    synchronized boolean mayBeSetAside(String name, LogException error) {
+    synchronized boolean mayQuarantine(String name, LogException error) {
         return toleratedAtStart && (error instanceof CorruptLogException || names.contains(name));
     }
 
     /** Called by recovery for a file that it cannot use, and that has no entries after the snapshot. */
-    synchronized void setAside(String name, LogException error) {
-        setAside.add(name);
+    synchronized void quarantine(String name, LogException error) {
+        quarantined.add(name);
         if (names.add(name)) {
             onFound(error);
         }
@@ -281,7 +281,7 @@ public final class LogDamage {
         damaged.forEach(segment -> queues.addAll(parts.messages.queuesUnstoredIn(segment)));
         long bodies = missing.stream().mapToLong(MessageRange::count).sum();
         hasLostBodies = true;
-        status = new Status(true, damaged.size() + setAside.size(), bodies, Set.copyOf(queues), discardedBefore);
+        status = new Status(true, damaged.size() + quarantined.size(), bodies, Set.copyOf(queues), discardedBefore);
         if (unsaved) {
             save();
         }
@@ -314,21 +314,21 @@ public final class LogDamage {
     /** Clears the record if no body is missing and the damaged files are deleted. */
     synchronized void clearIfRepaired() throws IOException {
         refresh();
-        if (!exists || status.bodies() > 0 || status.files() > setAside.size()) {
+        if (!exists || status.bodies() > 0 || status.files() > quarantined.size()) {
             return;
         }
-        for (String name : setAside) {
+        for (String name : quarantined) {
             parts.disk.delete(name);
         }
         parts.disk.sync(); // a damaged file must not return without its record, or without its summary
-        for (String name : setAside) {
+        for (String name : quarantined) {
             parts.disk.delete(stem(name) + SegmentSummary.SUFFIX);
             parts.disk.delete(stem(name) + BodyOffsets.SUFFIX);
         }
         file.clear();
         LOG.info("{} holds all its messages again", parts.disk.path());
         names.clear();
-        setAside.clear();
+        quarantined.clear();
         discardedBefore = 0;
         exists = false;
         unsaved = false;

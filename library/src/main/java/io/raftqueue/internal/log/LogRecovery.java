@@ -96,7 +96,7 @@ final class LogRecovery {
                 && parts.damage.isToleratedAtStart()
                 && precedesSnapshot(segment.sequence)
                 && !isZeroed(segment, SegmentHeader.BYTES)) {
-            parts.damage.setAside(
+            parts.damage.quarantine(
                     segment.name,
                     new CorruptLogException(
                             parts.disk, SegmentSummary.fileName(segment), -1, "it is missing or cannot be read"));
@@ -154,8 +154,8 @@ final class LogRecovery {
                 try {
                     SegmentHeader.check(SegmentHeader.Kind.LOG, parts.disk, file, parts.incarnation, parts.checksum);
                 } catch (CorruptLogException | WrongDirectoryException invalid) {
-                    if (parts.damage.mayBeSetAside(name, invalid) && precedesSnapshot(sequence)) {
-                        parts.damage.setAside(name, invalid);
+                    if (parts.damage.mayQuarantine(name, invalid) && precedesSnapshot(sequence)) {
+                        parts.damage.quarantine(name, invalid);
                         continue;
                     }
                     parts.reportCorruption(invalid); // a salvage relies on the checksums of the records
