@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How a client shares requests between the reads and waits of its callers, and what a lost response means for them. */
@@ -245,13 +246,23 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
             polls.add(first.next(GetOutcomes.class));
         }
 
+        await().until(() -> requestsInProgress() == 4);
         clock.advance(ofMillis(300));
         polls.get(3).respond(outcomes());
+        await("the responses arrive in the order in which their polls ended").until(() -> requestsInProgress() == 3);
         polls.get(2).respond(outcomes());
 
         assertThat(first.next(GetOutcomes.class).request.lookups())
                 .map(OutcomeLookup::id)
                 .containsExactlyInAnyOrder(3L, 4L);
+    }
+
+    /** Each request has a thread until its response has been processed, which nothing else shows if no request follows. */
+    private static long requestsInProgress() {
+        return Thread.getAllStackTraces().values().stream()
+                .filter(stack ->
+                        Stream.of(stack).anyMatch(frame -> frame.getMethodName().contains("sendAsync")))
+                .count();
     }
 
     /** Starts as many waits as get a poll of their own, and returns the last poll. */
