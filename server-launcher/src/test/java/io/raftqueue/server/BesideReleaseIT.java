@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Compares this build with a release, {@code -Dbenchmark.release=COMMIT}, in alternating order: send and worker rates, startup and
  * restart time, idle memory and failover time. Both run with their defaults. Messages have 100 bytes, and fsync is on.
+ * With {@code -Dbenchmark.backlog=MB}, the embedded clusters hold a backlog, which keeps their background verification busy.
  */
 @Tag("benchmark")
 class BesideReleaseIT {
@@ -102,6 +103,10 @@ class BesideReleaseIT {
 
         public EmbeddedCluster() throws InterruptedException {
             sender = new Sender(cluster.node(cluster.leader()).queue("default", PayloadCodec.bytes()));
+            RaftQueue<byte[]> waiting = cluster.node(cluster.leader()).queue("waiting", PayloadCodec.bytes());
+            for (int megabytes = Integer.getInteger("benchmark.backlog", 0); megabytes > 0; megabytes--) {
+                waiting.sendAll(Collections.nCopies(100, new byte[10_000]));
+            }
         }
 
         @Override
