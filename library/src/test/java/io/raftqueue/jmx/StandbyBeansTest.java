@@ -96,6 +96,7 @@ class StandbyBeansTest {
                             "raftqueue_member_voter[member, app3] 0.0");
         });
 
+        nodes.get(3).awaitReady(TIMEOUT);
         nodes.get(3).close();
         String reason = "app3 was removed, because it has closed";
         await().atMost(TIMEOUT).untilAsserted(() -> {

@@ -146,7 +146,7 @@ public final class Voters {
 
     /**
      * Whether this closing member should keep running, because the leader may still give its vote to a standby. It does not
-     * wait if it is listed, if the leader lacks the option, or if no majority is reachable.
+     * wait if it is listed, if the leader lacks the option, or if there is neither a leader nor a majority to elect one.
      */
     public boolean isHandingOver(long now) {
         Long since = closingSince;
@@ -155,8 +155,7 @@ public final class Voters {
             return false;
         }
         UUID leader = consensus.leader();
-        return (leader == null || reports.optionOf(leader) != Option.UNSET)
-                && status(now).toleratedFailures() >= 0;
+        return leader == null ? status(now).toleratedFailures() >= 0 : reports.optionOf(leader) != Option.UNSET;
     }
 
     /** Whether this member is unlisted and votes, so that the majority still counts it after it has closed. */

@@ -233,6 +233,21 @@ class VoterScenariosTest {
         fleet.checkMessages();
     }
 
+    /** It has not heard from the followers yet, which must not look like a lost majority. */
+    @Test
+    void aStandbyThatClosesJustAfterJoiningIsRemovedAtOnce() {
+        var fleet = new Fleet(1, 3, true);
+        SimulatedMember standby = fleet.add(1).get(0);
+        fleet.within(10, () -> standby.core.consensus.member(standby.incarnation()) != null);
+
+        fleet.signal(standby);
+
+        assertThat(standby.core.membership.voters().isHandingOver(standby.now()))
+                .as("it stays until the leader knows that it closes")
+                .isTrue();
+        fleet.within(5, () -> fleet.members().equals(LISTED));
+    }
+
     /** The candidate closes before, during or after its promotion. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 5})
