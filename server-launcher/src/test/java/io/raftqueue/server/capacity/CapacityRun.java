@@ -162,7 +162,7 @@ final class CapacityRun {
         drain.begin();
         if (shape.has(Setup.DISK_MB)) {
             disk.awaitEndOfRewrites();
-            neighbors.check("after the rewrites", cluster.wire, 0);
+            neighbors.checkQueue("after the rewrites");
         }
         drain.run();
     }

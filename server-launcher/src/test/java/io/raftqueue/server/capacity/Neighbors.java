@@ -73,8 +73,13 @@ final class Neighbors {
         return id;
     }
 
-    void check(String when, Wire wire, long messagesPerTenant) {
+    void checkQueue(String when) {
         violations.check(Invariant.NEIGHBORS, "the healthy queue " + when, this::useQueue);
+    }
+
+    /** Includes the retry of a key, so the clock must not have been skipped. */
+    void check(String when, Wire wire, long messagesPerTenant) {
+        checkQueue(when);
         violations.eventually(
                 Invariant.NEIGHBORS,
                 "its long poll " + when,
