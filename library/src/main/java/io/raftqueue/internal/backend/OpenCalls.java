@@ -58,7 +58,12 @@ public final class OpenCalls {
      * @param heap accounts for the heap usage of queued calls
      */
     public OpenCalls(String node, HeapShare heap) {
-        this(node, heap, () -> {}, since -> ErrorCode.NO_LEADER);
+        this(node, heap, () -> {});
+    }
+
+    /** @param needsTicks called after each change that {@link #tick} has to follow up */
+    public OpenCalls(String node, HeapShare heap, Runnable needsTicks) {
+        this(node, heap, needsTicks, since -> ErrorCode.NO_LEADER);
     }
 
     /**

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@link RaftOutbox} and {@link ConsensusListener}.
  *
  * <p>That thread starts each batch with {@link #advanceClock} or {@link #resumeAfterStall}, passes in all pending
- * inputs ({@link #receive}, {@link #propose}, {@link #durableAdvanced}, {@link #tick} at least every 20 ms, …), and
+ * inputs ({@link #receive}, {@link #propose}, {@link #durableAdvanced}, {@link #tick} at least every 20 ms or after {@link #sleepNanos}, …), and
  * then calls {@link #flush} once. The flush appends proposals and sends entries and responses, so a batch of inputs
  * costs one append and few messages. The thread then applies entries up to {@link #commitIndex}. Times are nanoseconds
  * from any monotonic clock. Storage exceptions, and an {@link IllegalStateException} for a violated invariant, are
@@ -113,6 +113,20 @@ public final class Consensus {
     public void tick(long now) {
         server.now = now;
         server.tick();
+    }
+
+    /**
+     * Returns how long this server needs neither {@link #tick} nor {@link #flush}, if no input arrives: until the next
+     * heartbeat is to be sent, or is overdue. Returns 0 while any other timeout is running.
+     */
+    public long sleepNanos(long now) {
+        server.now = now;
+        long heartbeatNanos = server.options.heartbeatInterval().toNanos();
+        long overdueNanos = heartbeatNanos + heartbeatNanos / 4; // less than any election timeout
+        if (server.leadership != null) {
+            return server.leadership.sleepNanos(overdueNanos);
+        }
+        return server.leader == null || isDiskFull() ? 0 : Math.max(0, server.lastLeaderContactAt + overdueNanos - now);
     }
 
     /** Handles a message. Drops it if it is addressed to another incarnation or comes from another cluster. */

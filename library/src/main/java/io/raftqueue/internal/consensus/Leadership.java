@@ -182,6 +182,25 @@ final class Leadership {
         }
     }
 
+    /**
+     * See {@link Consensus#sleepNanos}. A minority that is down gets only heartbeats and probes, which need no other timer.
+     *
+     * @param overdueNanos the silence after which a follower has missed a heartbeat
+     */
+    long sleepNanos(long overdueNanos) {
+        if (!acceptsProposals()
+                || server.commitIndex < server.storage.lastIndex()
+                || activeVoters(overdueNanos, server.configuration(), true) < server.majority()) {
+            return 0;
+        }
+        for (FollowerProgress f : followers.values()) {
+            if (!f.idle()) {
+                return 0;
+            }
+        }
+        return followers.isEmpty() ? Long.MAX_VALUE : Math.max(0, nextHeartbeatAt - server.now);
+    }
+
     /** Whether too few voters have responded recently (CheckQuorum). */
     private boolean hasLostQuorum() {
         return activeVoters(server.options.quorumTimeout().toNanos(), server.configuration(), false)

@@ -273,6 +273,15 @@ public final class Membership {
         changes.tick(now);
     }
 
+    /** Whether this node is starting, joining, moving or leaving, or has a join or removal in progress. */
+    public boolean isChanging() {
+        return !cluster.listenedLongEnough()
+                || cluster.leaving()
+                || moving
+                || requests.hasPending()
+                || changes.hasTasks();
+    }
+
     /** Asks the member at this Raft address to add this node, unless it is a voter. */
     public void requestJoin(String raftAddress, long now) {
         peers.allow(raftAddress);

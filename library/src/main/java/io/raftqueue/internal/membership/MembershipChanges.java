@@ -209,6 +209,10 @@ final class MembershipChanges {
         }
     }
 
+    boolean hasTasks() {
+        return !tasks.isEmpty();
+    }
+
     private void respond(MembershipTask task, Verdict verdict) {
         responder.send(
                 task.key.requester(),

@@ -138,6 +138,10 @@ public final class MembershipRequests {
         }
     }
 
+    boolean hasPending() {
+        return !pending.isEmpty();
+    }
+
     public void leaderChanged(long now) {
         pending.values().forEach(p -> p.sentAt = now - RESEND_NANOS);
         tick(now);

@@ -479,6 +479,11 @@ public final class QueueState {
                 : due.get(Math.floorMod(turn, due.size())).nextPage(queues, appliedIndex, clusterTime, limit);
     }
 
+    /** Whether a redrive can take a step at the given time. */
+    public boolean hasDueRedrive(long clusterTime) {
+        return !queues.dueRedrives(clusterTime).isEmpty();
+    }
+
     /** Returns the current delays of each queue that has any. */
     public List<RunningDelays> runningDelays() {
         return queues.all().stream()

@@ -14,6 +14,11 @@ public interface BatchProcessor {
     /** How long to wait for tasks before the next batch. */
     long idleNanos();
 
+    /** How long after the latest sample the next {@link #tick} is needed; 0 for the regular interval. */
+    default long sleepNanos() {
+        return 0;
+    }
+
     /** How many more commands it takes to start a batch before {@link #idleNanos} have passed; at least 1. */
     default int awaitedCommands() {
         return 1;

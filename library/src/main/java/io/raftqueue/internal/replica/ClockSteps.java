@@ -113,6 +113,11 @@ final class ClockSteps {
         }
     }
 
+    /** Whether a step has yet to last, or to shorten its delays. */
+    boolean isPending() {
+        return !unconfirmed.isEmpty() || !confirmed.isEmpty();
+    }
+
     void tick(long now) {
         Step oldest = unconfirmed.peek();
         if (oldest != null && now - oldest.at >= LASTING_NANOS) {

@@ -88,6 +88,13 @@ final class LeaderMaintenance {
         cleaner.tick(now);
     }
 
+    /** Whether an expiration, a refill of a rate limit or a step of a redrive is due now or within this time. */
+    boolean isDueWithin(long nanos) {
+        long time = wallClock.millis() + TimeUnit.NANOSECONDS.toMillis(nanos);
+        return state.isReadyToLead()
+                && (findDueQueue(time) != null || state.get().hasDueRedrive(time));
+    }
+
     private @Nullable String findDueQueue(long time) {
         String queue = state.get().findDueQueue(time);
         if (queue == null) {

@@ -87,6 +87,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     private final LeaderDiskSpace diskSpace;
     private final LeaderMaintenance maintenance;
     private final OutcomeLimit outcomeLimit;
+    private final TickPace pace;
     private boolean leaderChanged;
     private long now;
 
@@ -95,6 +96,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.log = env.log();
         this.stalls = new StallDetector(
                 env.nanoTime(), env.wallMillis(), env.consensus().quorumTimeout());
+        this.pace = new TickPace(env.consensus());
         UUID self = env.self().incarnation();
         long epoch = ClientSession.epochOf(
                 env.self().identity().epoch(), env.uuids().get().hashCode());
@@ -107,7 +109,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.disk = new DiskWatch(log, env.background());
         this.capacity = new Capacity(env, consensus, membership, state, disk);
         HeapCapacity heap = capacity.heap;
-        this.calls = new OpenCalls(env.self().name(), heap.inFlight());
+        this.calls = new OpenCalls(env.self().name(), heap.inFlight(), env.events()::callOpened);
         this.session = new CoreSessionHost(this).newSession(epoch);
         this.admission = new Admission(env, state, stateWatcher::of, capacity, disk, session, this::readBarrier);
         this.images = new StateImages(env, state, heap);
@@ -208,6 +210,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     @Override
     public void receive(Envelope envelope) {
+        pace.onMessage(envelope.message());
         membership.receive(envelope, now);
     }
 
@@ -241,6 +244,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
 
     @Override
     public void peerLost(UUID peer) {
+        pace.onActivity();
         membership.onPeerLost(peer);
         consensus.peerUnreachable(peer, now);
     }
@@ -305,6 +309,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
             membership.formatLevels().onReplayed();
         }
         stateWatcher.headerSizes.setLevel(state().level());
+        pace.onBatchEnded(log.lastIndex(), state().appliedIndex(), now);
         env.events().batchEnded(now);
     }
 
@@ -318,6 +323,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     private void handleDeferredEvents() {
         if (leaderChanged) {
             leaderChanged = false;
+            pace.onActivity();
             session.leaderChanged(now);
             membership.requests().leaderChanged(now);
         }
@@ -484,6 +490,29 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         }
         long check = session.checkNanos(now);
         return Math.min(session.lingerNanos(now), check == 0 ? Long.MAX_VALUE : check);
+    }
+
+    /** An idle member sleeps until its next deadline. The periodic checks in {@link #tick} run whenever it wakes. */
+    @Override
+    public long sleepNanos() {
+        if (pace.wasActiveRecently(now) || hasWorkInProgress()) {
+            return 0;
+        }
+        long nanos = Math.min(pace.maxSleepNanos, Math.min(consensus.sleepNanos(now), verification.sleepNanos(now)));
+        return maintenance.isDueWithin(nanos) ? 0 : nanos;
+    }
+
+    private boolean hasWorkInProgress() {
+        return session.pending() > 0
+                || reads.hasWaiting()
+                || log.durableIndex() < log.lastIndex()
+                || state().appliedIndex() < log.lastIndex()
+                || disk.stats().belowWatermark()
+                || log.isReclaimingBehind()
+                || isDamaged()
+                || transfers.isActive()
+                || clockSteps.isPending()
+                || membership.isChanging();
     }
 
     @Override

@@ -26,6 +26,9 @@ public interface ReplicaEvents {
     /** Called at the end of {@link ReplicaCore#endOfBatch}. */
     default void batchEnded(long now) {}
 
+    /** Called on any thread after a call was added, which needs ticks of {@link ReplicaCore#calls} until it is done. */
+    default void callOpened() {}
+
     /** Returns what the workers of this node are doing. */
     default WorkerActivity workerActivity() {
         return WorkerActivity.IDLE;

@@ -460,6 +460,11 @@ final class SnapshotTransfers {
         }
     }
 
+    /** Whether this member sends or receives a snapshot. */
+    boolean isActive() {
+        return !requested.isEmpty() || !outgoing.isEmpty() || incoming != null;
+    }
+
     /** How many members are receiving a snapshot. */
     int sending() {
         return outgoing.size();

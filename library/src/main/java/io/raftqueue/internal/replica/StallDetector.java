@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Time does not move for the core between two samples, so a stall at any point looks the same to it: as a gap in the
  * next sample, which {@link ReplicaCore#sampleClocks} handles before anything else sees the new time.
+ * The sleep of an idle member is too short to be a stall. It counts toward a gap, because a stall may have begun with it.
  *
  * <p>Two classes measure something else, and keep their own checks. {@code ClusterEventLog} watches its own thread, to
  * tell a suspended process from a blocked disk. {@code ClusterIdentity} adds up the time in which this node could
@@ -48,9 +49,14 @@ final class StallDetector {
         this.nanoTime = nanoTime;
         this.wallMillis = wallMillis;
         this.longStallNanos = quorumTimeout.toNanos();
-        this.shortStallNanos = Math.min(MAX_SHORT_STALL_NANOS, longStallNanos / 4);
+        this.shortStallNanos = shortStallNanos(quorumTimeout);
         this.latest = new ClockSample(nanoTime.getAsLong(), wallMillis.getAsLong(), Stall.NONE);
         this.backlogUntil = latest.nanos();
+    }
+
+    /** Returns the shortest gap that is a stall. */
+    static long shortStallNanos(Duration quorumTimeout) {
+        return Math.min(MAX_SHORT_STALL_NANOS, quorumTimeout.toNanos() / 4);
     }
 
     /** Takes the next sample. */

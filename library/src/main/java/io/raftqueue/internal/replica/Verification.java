@@ -46,6 +46,11 @@ final class Verification {
         }
     }
 
+    /** Returns how long no tick is needed. */
+    long sleepNanos(long now) {
+        return stepped || schedule == null ? 0 : schedule.nanosUntilDue(now);
+    }
+
     private void step(LogVerifier verifier) {
         pass = verifier;
         stepped = true;

@@ -25,6 +25,10 @@ final class VerificationSchedule {
         return now - dueAt >= 0;
     }
 
+    long nanosUntilDue(long now) {
+        return Math.max(0, dueAt - now);
+    }
+
     void onStep(long bytes, long now) {
         dueAt = now + bytes * NANOS_PER_BYTE;
     }

@@ -317,7 +317,7 @@ class VotersClusterTest {
                 .pollInterval(Duration.ofMillis(2))
                 .until(() -> {
                     if (nodes.stream()
-                            .allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 200)) {
+                            .allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 300)) {
                         clock.advance(Duration.ofMillis(100));
                     }
                     return condition.getAsBoolean();

@@ -45,6 +45,7 @@ final class NodeScenario {
     /** Starts no member. */
     NodeScenario(SimulatedNodes nodes) {
         this.nodes = nodes;
+        nodes.membersSleep = true;
     }
 
     @Nullable

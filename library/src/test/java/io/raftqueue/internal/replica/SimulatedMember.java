@@ -31,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +65,9 @@ final class SimulatedMember extends NoOpEvents {
     /** Called with the name of each queue that received messages. */
     Consumer<String> arrivals = queue -> {};
 
+    /** Called with the time at the end of each batch. */
+    LongConsumer afterBatch = now -> {};
+
     /** Whether reading a message body from the log throws {@link OutOfMemoryError}. */
     boolean noMemoryForBodies;
 
@@ -80,7 +84,7 @@ final class SimulatedMember extends NoOpEvents {
 
     /** The {@code voters} option of its next start; 0 for none. */
     int voters;
-    /** Whether it is gone for good, so that another member may have its address. */
+    /** Whether it is gone permanently, so that another member may have its address. */
     boolean retired;
 
     /** Set while the member is not up, because its start has found damage and looks for a leader. */
@@ -113,6 +117,11 @@ final class SimulatedMember extends NoOpEvents {
     /** How far the wall clock is ahead of the true time, in milliseconds. */
     long wallClockOffset;
 
+    /** How often the core has ticked. */
+    long ticks;
+
+    private long tickedAt;
+    private boolean tickNeeded;
     private long clock;
     private long clockAt;
     private @Nullable DataDirectory directory;
@@ -325,6 +334,7 @@ final class SimulatedMember extends NoOpEvents {
         do {
             while (!raftTasks.isEmpty()) {
                 task(raftTasks.remove());
+                tickNeeded = true;
                 dirty = true;
             }
             if (dirty) {
@@ -383,10 +393,24 @@ final class SimulatedMember extends NoOpEvents {
 
     void tick() {
         core.calls.tick(now(), this::describeNode);
+        if (nodes.membersSleep && isAsleep()) {
+            return;
+        }
         step(BatchStep.TICK, core::tick);
+        ticks++;
+        tickedAt = core.now();
+        tickNeeded = false;
         nodes.onTick.accept(this);
         dirty = true;
         flush();
+    }
+
+    /** The Raft thread ticks after a local task, in a batch that is 10 ms later than the last tick, and after its sleep. */
+    private boolean isAsleep() {
+        return !tickNeeded
+                && raftTasks.isEmpty()
+                && core.now() - tickedAt < 10 * SimulatedNodes.MILLI
+                && now() - core.now() < core.sleepNanos();
     }
 
     boolean hasDiskWork() {
@@ -429,6 +453,11 @@ final class SimulatedMember extends NoOpEvents {
     @Override
     public void messagesAvailable(String queue) {
         arrivals.accept(queue);
+    }
+
+    @Override
+    public void batchEnded(long now) {
+        afterBatch.accept(now);
     }
 
     @Override

@@ -69,6 +69,12 @@ final class SimulatedNodes {
     boolean tracing;
     ConsensusOptions options = OPTIONS;
     LogOptions logOptions = SimulatedMember.SMALL_LOG;
+    /**
+     * Whether idle members skip ticks, as the Raft thread does. Random schedules tick at every step, because most of their
+     * steps are as long as a sleep.
+     */
+    boolean membersSleep;
+
     /** Mutant switch: if false, writes are acknowledged before they are durable. */
     boolean fsync = true;
     /** Mutant switch: if false, commands that are resent after a failover are not deduplicated. */

@@ -67,6 +67,11 @@ public final class LinearizableReads {
         requestIndex.accept(id);
     }
 
+    /** Whether a read waits for {@link #pump}. */
+    public boolean hasWaiting() {
+        return !waiting.isEmpty();
+    }
+
     /** Repeats the pending requests after a restart of the consensus module. */
     public void retryPending() {
         requests.forEach((id, request) -> {

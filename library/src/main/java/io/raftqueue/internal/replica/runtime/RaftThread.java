@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>While it is idle, a thread that has read a message or finished an fsync may run one batch inline. That saves two
  * thread switches per commit. Batches never overlap, so the rest of the code treats that thread as the Raft thread.
  *
+ * <p>Ticks are 10 ms apart, or as far as {@link BatchProcessor#sleepNanos} allows. A task that is not a peer's message is
+ * always followed by a tick within 10 ms, so it may leave work to that tick.
+ *
  * <p>Queued peer messages are limited in bytes: above the limit the reader threads block, so that TCP applies
  * backpressure to the sender. {@link OpenCalls} limits the calls.
  */
@@ -69,6 +72,10 @@ final class RaftThread {
     @GuardedBy("lock")
     private long queuedCommands;
 
+    /** Whether {@link #waiting} has a task that is not a peer's message. */
+    @GuardedBy("lock")
+    private boolean hasLocalTask;
+
     /** The exception thrown by an inline batch. */
     @GuardedBy("lock")
     private @Nullable Throwable failure;
@@ -77,6 +84,7 @@ final class RaftThread {
     private long tickedAt;
     private boolean stalledSinceTick;
     private boolean tickDeferred;
+    private boolean tickNeeded;
 
     /**
      * @param onFailure called once, on the Raft thread, which then terminates
@@ -128,9 +136,14 @@ final class RaftThread {
      * woken for each.
      */
     void submit(Runnable task, Runnable whenDropped, int commands) {
+        queue(task, whenDropped, commands, true);
+    }
+
+    private void queue(Runnable task, Runnable whenDropped, int commands, boolean local) {
         lock.lock();
         try {
             if (!terminated) {
+                hasLocalTask |= local;
                 boolean wasDue = hasDueTasks();
                 waiting.add(new Work(task, whenDropped));
                 queuedCommands += commands;
@@ -162,7 +175,7 @@ final class RaftThread {
             while (peerBytes > maxPeerBytes && !terminated) {
                 drained.await();
             }
-            core = claimOrQueue(task, bytes, mayRunInline);
+            core = claimOrQueue(task, bytes, mayRunInline, false);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return;
@@ -179,7 +192,7 @@ final class RaftThread {
         BatchProcessor core;
         lock.lock();
         try {
-            core = claimOrQueue(task, 0, true);
+            core = claimOrQueue(task, 0, true, true);
         } finally {
             lock.unlock();
         }
@@ -190,14 +203,15 @@ final class RaftThread {
 
     /** Returns the core if the calling thread is to run the task. Otherwise queues it, and returns null. */
     @GuardedBy("lock")
-    private @Nullable BatchProcessor claimOrQueue(Runnable task, int bytes, boolean mayRunInline) {
+    private @Nullable BatchProcessor claimOrQueue(Runnable task, int bytes, boolean mayRunInline, boolean local) {
         BatchProcessor core = idle;
         if (core == null || !mayRunInline || failure != null || !waiting.isEmpty()) {
             peerBytes += bytes;
-            execute(task, () -> {});
+            queue(task, () -> {}, Integer.MAX_VALUE, local);
             return null;
         }
         idle = null;
+        tickNeeded |= local;
         return core;
     }
 
@@ -282,12 +296,15 @@ final class RaftThread {
             tickDeferred = stalledSinceTick && !tickDeferred;
             stalledSinceTick = false;
             tickedAt = now;
+            tickNeeded = tickDeferred;
             if (!tickDeferred) {
                 core.tick();
             }
         }
         core.endOfBatch();
-        return clock.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
+        long sleepNanos = tickNeeded ? 0 : core.sleepNanos();
+        long end = clock.nanoTime();
+        return end + Math.min(Math.max(TICK_NANOS, sleepNanos - (end - now)), core.idleNanos());
     }
 
     /**
@@ -321,6 +338,8 @@ final class RaftThread {
             spare = taken;
             peerBytes = 0;
             queuedCommands = 0;
+            tickNeeded |= hasLocalTask;
+            hasLocalTask = false;
             drained.signalAll();
             return taken;
         } finally {

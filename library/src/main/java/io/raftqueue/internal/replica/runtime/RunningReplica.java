@@ -31,7 +31,6 @@ import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.raft.HostNode;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.log.EncodedState;
@@ -61,13 +60,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -81,7 +80,6 @@ import org.slf4j.LoggerFactory;
 /** A replica on real disks, sockets and threads: a {@link ReplicaFacade} in the JGroups stack of {@link ReplicaStack}. */
 final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
-    private static final long TICK_MILLIS = 20;
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
     private static final long MEMBERSHIP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long GRACEFUL_SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -100,7 +98,9 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(this::enqueue);
     private final HeapBudget heap;
     private final Supervisor supervisor;
-    private volatile Future<?> deadlineTicks;
+
+    /** Null until the constructor has started the Raft thread, which may make calls before that. */
+    private volatile @Nullable CallTimeouts timeouts;
 
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor(this::largestTenants);
@@ -131,7 +131,9 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         this.lifecycle = published.lifecycle();
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = clock.newScheduler(supervisor.threads("raftqueue-deadlines-" + id()));
-        this.deadlineTicks = scheduleDeadlineTicks();
+        var callTimeouts = new CallTimeouts(core.calls(), this::describeNode, clock, deadlines, supervisor);
+        this.timeouts = callTimeouts;
+        callTimeouts.schedule();
         this.stay = new Stay(id(), core, stack.raft, clock, deadlines);
         awaitFirstStatus();
         this.eventLog =
@@ -141,12 +143,12 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         supervisor.start();
     }
 
-    private Future<?> scheduleDeadlineTicks() {
-        return deadlines.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(() -> core.calls().tick(clock.nanoTime(), this::describeNode)),
-                TICK_MILLIS,
-                TICK_MILLIS,
-                TimeUnit.MILLISECONDS);
+    @Override
+    public void callOpened() {
+        CallTimeouts started = timeouts;
+        if (started != null) {
+            started.schedule();
+        }
     }
 
     /** The replicated state is not repaired: if the Raft thread ran out of memory, the node has failed. */
@@ -155,8 +157,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         if (failure != null) {
             tearDown(failure);
         }
-        deadlineTicks.cancel(false);
-        deadlineTicks = scheduleDeadlineTicks();
+        Objects.requireNonNull(timeouts).restart();
         stack.restartThreads();
         core.calls().failLostCompletions(supervisor.incident());
     }

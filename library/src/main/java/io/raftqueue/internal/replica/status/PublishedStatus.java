@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The status of a node, which any thread may read without waiting for the Raft thread. That thread updates it ten times
- * a second and on every change of role.
+ * a second, four times while it is idle, and on every change of role.
  */
 public final class PublishedStatus {
     private static final long PUBLISH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

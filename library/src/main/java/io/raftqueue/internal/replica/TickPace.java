@@ -1,0 +1,67 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.net.PeerMessage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tracks the recent activity of a member, which may sleep between ticks only without any. So whatever an event leaves to
+ * the next few ticks needs no deadline of its own. Owned by the Raft thread.
+ *
+ * <p>Work that can be pending for longer, and must not be {@link #maxSleepNanos} late, belongs in
+ * {@link ReplicaCore#sleepNanos}.
+ */
+final class TickPace {
+    /** How long an event counts as recent. It exceeds the intervals at which ticks publish the status and move dead letters. */
+    private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** The longest sleep, at most half of the shortest gap that {@link StallDetector} takes for a stall. */
+    final long maxSleepNanos;
+
+    private boolean active = true;
+    private long activeAt;
+    private long lastIndex;
+    private long appliedIndex;
+
+    TickPace(ConsensusOptions options) {
+        this.maxSleepNanos = StallDetector.shortStallNanos(options.quorumTimeout()) / 2;
+    }
+
+    void onActivity() {
+        active = true;
+    }
+
+    void onMessage(PeerMessage message) {
+        active = active || !isPeriodic(message);
+    }
+
+    /** Whether the members of an idle cluster exchange such messages too. Their reads are the probes of readiness. */
+    private static boolean isPeriodic(PeerMessage message) {
+        if (message instanceof PeerMessage.Consensus consensus) {
+            RaftMessage raft = consensus.envelope().message();
+            return raft instanceof RaftMessage.Heartbeat
+                    || raft instanceof RaftMessage.HeartbeatResponse
+                    || raft instanceof RaftMessage.ReadRequest
+                    || raft instanceof RaftMessage.ReadResponse;
+        }
+        return message instanceof PeerMessage.Presence
+                || message instanceof PeerMessage.MemberReport
+                || message instanceof PeerMessage.VoterReport
+                || message instanceof PeerMessage.LeaderReport;
+    }
+
+    /** Records the end of a batch. Entries that it has appended or applied are activity. */
+    void onBatchEnded(long newLastIndex, long newAppliedIndex, long now) {
+        if (active || newLastIndex != lastIndex || newAppliedIndex != appliedIndex) {
+            active = false;
+            activeAt = now;
+            lastIndex = newLastIndex;
+            appliedIndex = newAppliedIndex;
+        }
+    }
+
+    boolean wasActiveRecently(long now) {
+        return active || now - activeAt < RECENT_NANOS;
+    }
+}
