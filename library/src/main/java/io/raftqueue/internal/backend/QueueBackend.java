@@ -251,6 +251,9 @@ public interface QueueBackend extends AutoCloseable {
      */
     void onArrival(Consumer<String> listener);
 
+    /** Lets these consumers submit their leases behind the sends through this member: see {@link EarlyLeases}. */
+    default void offerEarlyLeases(Waiters waiters) {}
+
     /**
      * Starts a graceful shutdown, and returns the deadline for all of it: for fetches in flight, for the return of their
      * messages, and for {@link #close}. Calls are accepted until then.

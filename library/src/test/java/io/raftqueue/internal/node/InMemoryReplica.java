@@ -317,20 +317,31 @@ public class InMemoryReplica implements Replica {
     }
 
     protected Result apply(Command command) {
+        return applyTogether(List.of(command)).get(0);
+    }
+
+    /** Applies the commands as one log entry. */
+    protected final List<Result> applyTogether(List<Command> commands) {
         index++;
-        if (command.unwrap() instanceof Command.Take) {
-            takes.incrementAndGet();
-        } else if (command.unwrap() instanceof Command.PutBack) {
-            putBacks.incrementAndGet();
+        var slots = new ArrayList<MessageBody>();
+        for (Command command : commands) {
+            if (command.unwrap() instanceof Command.Take) {
+                takes.incrementAndGet();
+            } else if (command.unwrap() instanceof Command.PutBack) {
+                putBacks.incrementAndGet();
+            }
+            for (int i = 0; i < command.bodies(); i++) {
+                slots.add(command.body(i));
+            }
         }
         var arrived = new ArrayList<String>();
         int before = stats.size();
-        var batch = new CommandBatch(stateLevel, incarnation, 1, index, List.of(command));
+        var batch = new CommandBatch(stateLevel, incarnation, 1, index, commands);
         BatchResult outcome = state.apply(index, index + ahead, batch, new Changes() {
             @Override
             public void stored(long queueUid, long firstId, int count, long at, int firstSlot) {
                 for (int i = 0; i < count; i++) {
-                    bodies.put(List.of(queueUid, firstId + i), command.body(firstSlot + i));
+                    bodies.put(List.of(queueUid, firstId + i), slots.get(firstSlot + i));
                 }
             }
 
@@ -362,7 +373,7 @@ public class InMemoryReplica implements Replica {
             options.listeners().forEach(NodeListener::queuesChanged);
         }
         arrived.forEach(queue -> arrivals.forEach(listener -> listener.accept(queue)));
-        return ((BatchResult.Applied) outcome).results().get(0);
+        return ((BatchResult.Applied) outcome).results();
     }
 
     @Override

@@ -110,6 +110,10 @@ final class Fetches {
         waiting += fetch.waits ? 1 : 0;
     }
 
+    int size() {
+        return inFlight.size();
+    }
+
     /** Removes a fetch; false if it was no longer in flight. */
     boolean remove(Fetch fetch) {
         if (!fetch.inFlight) {

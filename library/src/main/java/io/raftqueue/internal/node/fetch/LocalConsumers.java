@@ -1,7 +1,9 @@
 package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.backend.ClientBackend;
+import io.raftqueue.internal.backend.Incoming;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.Waiters;
 import io.raftqueue.internal.lifecycle.ByOwner;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.time.Clock;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * This node's callers that are waiting for messages, by queue, and their shared resources. A queue without callers uses
  * no memory.
  */
-public final class LocalConsumers {
+public final class LocalConsumers implements Waiters {
     private static final Logger LOG = LoggerFactory.getLogger(LocalConsumers.class);
     private static final long HANDOVER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -93,6 +95,7 @@ public final class LocalConsumers {
         this.unsettled = new UnsettledMessages(memory, timer);
         this.returns = new Returns(backend, timer, lifecycle);
         backend.onArrival(this::wake);
+        backend.offerEarlyLeases(this);
         if (client != null) {
             client.onRejection((queue, reason) -> waitQueuesOf(queue).forEach(callers -> callers.onRejection(reason)));
         }
@@ -102,6 +105,23 @@ public final class LocalConsumers {
         QueueConsumers waiting = byQueue.get(queue);
         if (waiting != null) {
             waiting.wake();
+        }
+    }
+
+    @Override
+    public boolean hasWaiter(String queue) {
+        QueueConsumers waiting = byQueue.get(queue);
+        return waiting != null && waiting.hasWaiter();
+    }
+
+    @Override
+    public void leaseEarly(List<Incoming> incoming) {
+        for (Incoming each : incoming) {
+            QueueConsumers waiting = byQueue.get(each.queue());
+            WaitingCallers next = waiting == null ? null : waiting.nextForEarlyLease();
+            if (next != null) {
+                next.leaseEarly(each);
+            }
         }
     }
 

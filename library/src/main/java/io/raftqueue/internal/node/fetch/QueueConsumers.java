@@ -39,6 +39,9 @@ final class QueueConsumers {
     @GuardedBy("this")
     private int inFlight;
 
+    /** Whether {@link #takers} or {@link #leasers} has a member. Written under the lock. */
+    private volatile boolean hasWaiter;
+
     QueueConsumers(String queue, LocalConsumers consumers) {
         this.queue = queue;
         this.consumers = consumers;
@@ -71,6 +74,7 @@ final class QueueConsumers {
                 } else if (line.add(this)) {
                     turn = ++lastTurn;
                 }
+                publishWaiters();
                 if (claim < ownClaim && members > 1) {
                     outside.add(QueueConsumers.this::wake);
                 }
@@ -98,6 +102,7 @@ final class QueueConsumers {
                 }
                 left = true;
                 line.remove(this);
+                publishWaiters();
                 claimed -= ownClaim;
                 callers -= ownCallers;
                 inFlight -= ownInFlight;
@@ -115,6 +120,24 @@ final class QueueConsumers {
         }
         members++;
         return new Member(waitQueue, leases ? leasers : takers);
+    }
+
+    private synchronized void publishWaiters() {
+        hasWaiter = !takers.isEmpty() || !leasers.isEmpty();
+    }
+
+    boolean hasWaiter() {
+        return hasWaiter;
+    }
+
+    /** Returns the wait queue whose turn it is, unless it takes. A take is never early, because a crash would lose its messages. */
+    synchronized @Nullable WaitingCallers nextForEarlyLease() {
+        Member leaser = leasers.isEmpty() ? null : leasers.iterator().next();
+        if (leaser == null || (!takers.isEmpty() && takers.iterator().next().turn < leaser.turn)) {
+            return null;
+        }
+        moveToEnd(leaser);
+        return leaser.waitQueue;
     }
 
     synchronized int callers() {
@@ -153,10 +176,15 @@ final class QueueConsumers {
         if (next == null || next.turn > newest) {
             return null;
         }
-        next.line.remove(next);
-        next.line.add(next);
-        next.turn = ++lastTurn;
+        moveToEnd(next);
         return next;
+    }
+
+    @GuardedBy("this")
+    private void moveToEnd(Member member) {
+        member.line.remove(member);
+        member.line.add(member);
+        member.turn = ++lastTurn;
     }
 
     @GuardedBy("this")

@@ -6,6 +6,7 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.backend.ClientBackend;
+import io.raftqueue.internal.backend.Incoming;
 import io.raftqueue.internal.backend.ThreadOrder;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Result;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
  *       nothing.
  *   <li>While fetches are in flight, the next one waits until it can serve as many callers, because a log entry costs
  *       far more than a message.
+ *   <li>On a member, a waiting caller's lease also follows a send through that member, without waiting for its commit.
  *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
  *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
  *   <li>On a client, a caller that waits to lease from an empty queue gets a fetch that the server holds until a message
@@ -51,6 +53,9 @@ import org.slf4j.LoggerFactory;
 final class WaitingCallers {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCallers.class);
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** With this many fetches in flight, sends get no early lease, so that a flood of them does not write a lease each. */
+    static final int MAX_EARLY_LEASES = 8;
 
     private final String queue;
     private final FetchMode mode;
@@ -233,6 +238,21 @@ final class WaitingCallers {
         change(outside -> {});
     }
 
+    /** Proposes a lease for the messages of sends that this thread is submitting. */
+    void leaseEarly(Incoming incoming) {
+        change(outside -> onIncoming(incoming, outside));
+    }
+
+    private synchronized void onIncoming(Incoming incoming, List<Runnable> outside) {
+        Caller<?> first = waitQueue.firstUncovered;
+        if (first != null && first.waiting && !paused && fetches.cancelled == 0 && fetches.size() < MAX_EARLY_LEASES) {
+            ReplicatedQueueStats stats = incoming.stats();
+            long unclaimed = Math.max(0, FetchMode.ready(mode, stats) - fetches.messages);
+            boolean large = incoming.bytes() / incoming.messages() >= FetchedBytes.LARGE_BYTES || expectsLarge();
+            propose(unclaimed + incoming.messages(), stats.bytes() + incoming.bytes(), large, outside);
+        }
+    }
+
     /** Starts a fetch or an emptiness check for the callers that have nothing in flight. */
     private synchronized void advance(List<Runnable> outside) {
         noMemory = false;
@@ -244,15 +264,15 @@ final class WaitingCallers {
             if (mode.isPipelined() && available > 0) {
                 // Each caller needs a fetch of its own, and one available message can start a whole run.
                 while (waitQueue.firstUncovered != null && available > fetches.callers - fetches.waiting && !noMemory) {
-                    propose(available, availableBytes, outside);
+                    propose(available, availableBytes, expectsLarge(), outside);
                 }
             } else if (available > fetches.messages && !shouldDeferFetch()) {
-                propose(available - fetches.messages, availableBytes, outside);
+                propose(available - fetches.messages, availableBytes, expectsLarge(), outside);
             } else if (available == 0
                     && waitQueue.firstUncovered.expectsMessages
                     && fetches.isEmpty()
                     && !commands.lacksFormatLevel()) {
-                propose(1, availableBytes, outside);
+                propose(1, availableBytes, expectsLarge(), outside);
             } else if (available == 0 && inTransit.returning() == 0) {
                 proposeWaiting(outside);
                 ClientBackend client = consumers.client;
@@ -313,8 +333,7 @@ final class WaitingCallers {
      *     member may lag, the fetch requests all that these callers want
      */
     @GuardedBy("this")
-    private void propose(long available, long availableBytes, List<Runnable> outside) {
-
+    private void propose(long available, long availableBytes, boolean large, List<Runnable> outside) {
         var callers = new ArrayList<Caller<?>>(1);
         long wanted = 0;
         long deadline = 0;
@@ -332,7 +351,7 @@ final class WaitingCallers {
         var fetch = new Fetch(callers, waitQueue.lastSequence, now, deadline);
         // Under the lock, so that fetches and returns are applied in the order in which they are recorded here.
         noMemory = !commands.submit(
-                fetch, (int) Math.min(wanted, FetchCommands.MAX_MESSAGES), max, availableBytes, expectsLarge(), this);
+                fetch, (int) Math.min(wanted, FetchCommands.MAX_MESSAGES), max, availableBytes, large, this);
         if (noMemory) {
             return;
         }

@@ -25,6 +25,7 @@
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
  *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
  *   <li>The work for a message, or for a caller that leaves, does not grow with the callers: {@code WakeUpsTest}.
+ *   <li>A waiting lease shares the log entry of a send through the same member: {@code SendToHandlerTest}.
  *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterLeasesTest}.
  * </ul>
  */

@@ -74,6 +74,7 @@ public final class ClientService implements ClientEndpoint {
         this.responses = new Responses(backend, member, readers);
         this.waiting = new WaitingClients(backend, timer);
         this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
+        backend.offerEarlyLeases(writes);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
         this.demands = new DemandTables(backend, member, options, responses, waiting, writes, timer);
         this.outcomes = new OutcomeRequests(

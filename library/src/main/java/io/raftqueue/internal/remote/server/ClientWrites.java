@@ -2,10 +2,11 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.backend.Incoming;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.Waiters;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.CommandCodec;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Feature;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -32,7 +33,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * Submits the commands of clients. Each is tagged with the client's session, request number and position, so that the
  * state machine applies it only once. Thread-safe and non-blocking.
  */
-final class ClientWrites {
+final class ClientWrites implements Waiters {
     final PutBackVerifier putBacks;
     private final QueueBackend backend;
     private final ClusterMember member;
@@ -72,7 +73,6 @@ final class ClientWrites {
         List<Command> commands = request.batch().commands();
         List<Command> allowed = new ArrayList<>(commands.size() + 2);
         Map<Integer, RuntimeException> refused = new HashMap<>();
-        Map<String, Long> sentTo = new LinkedHashMap<>();
         Set<String> acknowledged = new LinkedHashSet<>();
         var allowance = new FetchAllowance(backend, member);
         for (int i = 0; i < commands.size(); i++) {
@@ -86,11 +86,7 @@ final class ClientWrites {
                         request.batch().serial(),
                         request.firstPosition() + i,
                         supported(allowance.admit(permitted))));
-                if (CommandChecks.role(command) == ClientRole.SEND) {
-                    if (waiting.waitsFor(command.queue())) {
-                        sentTo.merge(command.queue(), (long) CommandCodec.encodedSize(command), Long::sum);
-                    }
-                } else if (command.unwrap() instanceof DeliveryCommand.Ack) {
+                if (command.unwrap() instanceof DeliveryCommand.Ack) {
                     acknowledged.add(command.queue());
                 } else if (CommandChecks.maxFetchMessages(command) > 0) {
                     acknowledged.remove(command.queue()); // it gets what the acks unblock
@@ -100,7 +96,7 @@ final class ClientWrites {
             }
         }
         Iterator<CompletableFuture<Result>> submitted =
-                submitWithLeases(allowed, sentTo, acknowledged).iterator();
+                submitWithLeases(allowed, acknowledged).iterator();
         sequencer.onSubmitted(request);
 
         List<String> queues = new ArrayList<>(commands.size());
@@ -121,22 +117,33 @@ final class ClientWrites {
     }
 
     /**
-     * Submits the commands, followed by the leases of clients that wait for these queues, so that a message reaches its
-     * handler after one commit instead of two. Returns the results of the commands first.
-     *
-     * @param sentTo the bytes that the commands send to each queue
+     * Submits the commands, followed by the leases of clients that wait for what the acks unblock. Returns the results of the
+     * commands first.
      */
-    private List<CompletableFuture<Result>> submitWithLeases(
-            List<Command> commands, Map<String, Long> sentTo, Set<String> acknowledged) {
+    private List<CompletableFuture<Result>> submitWithLeases(List<Command> commands, Set<String> acknowledged) {
         List<Turn> turns = new ArrayList<>(1);
-        sentTo.keySet().forEach(queue -> waiting.startTurnEarly(queue, false, turns));
-        acknowledged.forEach(queue -> waiting.startTurnEarly(queue, true, turns));
-        if (turns.isEmpty()) {
-            return submit(commands);
+        acknowledged.forEach(queue -> waiting.startTurnBehindAck(queue, turns));
+        return turns.isEmpty() ? submit(commands) : submitBehind(commands, leasesOf(turns));
+    }
+
+    @Override
+    public boolean hasWaiter(String queue) {
+        return waiting.hasWaiter(queue);
+    }
+
+    @Override
+    public void leaseEarly(List<Incoming> incoming) {
+        List<Turn> turns = new ArrayList<>(1);
+        incoming.forEach(each -> waiting.startTurnBehindSends(each, turns));
+        List<PendingLeases> polls = leasesOf(turns);
+        if (!polls.isEmpty()) {
+            submitBehind(new ArrayList<>(), polls);
         }
+    }
+
+    private static List<PendingLeases> leasesOf(List<Turn> turns) {
         Map<WaitingClients.Recipient, List<Turn>> byRecipient = new LinkedHashMap<>();
         for (Turn turn : turns) {
-            turn.incomingBytes = sentTo.getOrDefault(turn.queue, 0L);
             byRecipient
                     .computeIfAbsent(turn.waiter.recipient, recipient -> new ArrayList<>())
                     .add(turn);
@@ -148,7 +155,7 @@ final class ClientWrites {
                 polls.add(leases);
             }
         });
-        return submitBehind(commands, polls);
+        return polls;
     }
 
     /** Submits the leases of a long poll whose queues have messages. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.backend.Incoming;
 import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +90,9 @@ final class WaitingClients {
 
         final Set<Turn> turns = new LinkedHashSet<>(2);
         long claimed;
+
+        /** Whether {@link #waiting} has an entry. Read without the lock. */
+        volatile boolean hasWaiter;
     }
 
     private final QueueBackend backend;
@@ -106,6 +111,12 @@ final class WaitingClients {
         return waitQueues.containsKey(queue);
     }
 
+    /** Whether a client waits for the queue and has no turn. */
+    boolean hasWaiter(String queue) {
+        WaitQueue waitQueue = waitQueues.get(queue);
+        return waitQueue != null && waitQueue.hasWaiter;
+    }
+
     synchronized int count(String queue) {
         WaitQueue waitQueue = waitQueues.get(queue);
         return waitQueue == null ? 0 : waitQueue.waiting.size();
@@ -119,6 +130,7 @@ final class WaitingClients {
                 Watch watch = waiter.queues.get(i);
                 WaitQueue waitQueue = waitQueues.computeIfAbsent(watch.queue(), name -> new WaitQueue());
                 waitQueue.waiting.put(waiter, watch.leases());
+                waitQueue.hasWaiter = true;
                 startTurns(watch.queue(), waitQueue, started);
             }
         }
@@ -135,6 +147,7 @@ final class WaitingClients {
             WaitQueue waitQueue = waitQueues.get(watch.queue());
             if (waitQueue != null) {
                 waitQueue.waiting.remove(waiter);
+                waitQueue.hasWaiter = !waitQueue.waiting.isEmpty();
                 dropIfUnused(watch.queue(), waitQueue);
             }
         }
@@ -142,34 +155,40 @@ final class WaitingClients {
     }
 
     /**
-     * Starts the turn of the first waiter before a command is applied that will make a message available, so that its lease
-     * can be in the same log entry. Does nothing unless that waiter wants a lease.
+     * Starts the turn of the first waiter before sends are applied, so that its lease can be in the same log entry. Does
+     * nothing unless that waiter wants a lease.
      *
-     * @param afterAck whether the command is an ack, which may unblock a group; otherwise it is a send
      * @param started receives the turn. The caller passes it to {@link Recipient#onEarlyTurns}
      */
-    void startTurnEarly(String queue, boolean afterAck, List<Turn> started) {
-        ReplicatedQueueStats stats = waitQueues.containsKey(queue) ? backend.queueStats(queue) : null;
-        if (stats == null
-                || !mayLease(stats)
-                || stats.settings().get(Setting.PAUSED) == 1
-                || stats.settings().limitsDeliveries()
-                || (afterAck
-                        ? stats.deliveries().blocked() == 0
-                        : stats.settings().get(Setting.DELAY) > 0)) {
-            return;
+    synchronized void startTurnBehindSends(Incoming incoming, List<Turn> started) {
+        Turn turn = startTurnEarly(incoming.queue(), lease -> true);
+        if (turn != null) {
+            turn.incomingBytes = incoming.bytes();
+            started.add(turn);
         }
-        synchronized (this) {
-            WaitQueue waitQueue = waitQueues.get(queue);
-            if (waitQueue == null || waitQueue.waiting.isEmpty()) {
-                return;
-            }
-            Waiter first = waitQueue.waiting.keySet().iterator().next();
+    }
+
+    /** Like {@link #startTurnBehindSends}, for an ack, which may unblock a group. */
+    void startTurnBehindAck(String queue, List<Turn> started) {
+        ReplicatedQueueStats stats = hasWaiter(queue) ? backend.queueStats(queue) : null;
+        if (stats != null && stats.deliveries().blocked() > 0 && Incoming.allowsEarlyLease(stats)) {
             // Most acks of a run leave its group blocked.
-            if (first.lease != null && !(afterAck && first.lease.pipelining().isEnabled())) {
-                started.add(startTurn(new Turn(first, queue, first.lease), waitQueue));
+            Turn turn = startTurnEarly(queue, lease -> !lease.pipelining().isEnabled());
+            if (turn != null) {
+                started.add(turn);
             }
         }
+    }
+
+    private synchronized @Nullable Turn startTurnEarly(String queue, Predicate<Lease> isUseful) {
+        WaitQueue waitQueue = waitQueues.get(queue);
+        if (waitQueue == null || waitQueue.waiting.isEmpty()) {
+            return null;
+        }
+        Waiter first = waitQueue.waiting.keySet().iterator().next();
+        return first.lease != null && isUseful.test(first.lease)
+                ? startTurn(new Turn(first, queue, first.lease), waitQueue)
+                : null;
     }
 
     /**

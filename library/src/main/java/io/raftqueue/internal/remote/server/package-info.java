@@ -5,7 +5,7 @@
  * <ul>
  *   <li>{@code ClientWrites} tags commands with the client's numbers, so that the state machine applies them only once.
  *       {@code RequestSequencer} restores the order of pipelined requests, and {@code PutBackVerifier} rejects forged
- *       put-backs.
+ *       put-backs. It also submits the leases of waiting clients, behind a send if {@code EarlyLeases} asks for them.
  *   <li>A {@code DemandTable} holds what one client can take from each queue, and its long polls. {@code LongPolls} holds
  *       the waits of clients before 0.6.0. Of both, {@code WaitingClients} wakes at most one per message.
  *   <li>{@code OutcomeRequests} looks up outcomes, and waits for them.

@@ -12,9 +12,11 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.backend.BodyUnavailableException;
 import io.raftqueue.internal.backend.CallFuture;
+import io.raftqueue.internal.backend.EarlyLeases;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.JoinedAcks;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.Waiters;
 import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
@@ -29,6 +31,7 @@ import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.lifecycle.Lifecycle;
@@ -95,7 +98,9 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final ScheduledExecutorService deadlines;
 
     private final Clock clock;
-    private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(this::enqueue);
+    private final EarlyLeases<Submission> earlyLeases =
+            new EarlyLeases<>(this, this::hasOtherMembers, Submission::command, this::enqueue);
+    private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(earlyLeases::submit);
     private final HeapBudget heap;
     private final Supervisor supervisor;
 
@@ -281,12 +286,22 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
             admitted.forEach(this::onDropped);
             throw e;
         }
-        enqueue(admitted);
+        earlyLeases.submit(admitted);
         return results;
     }
 
-    private void enqueue(List<Submission> calls) {
-        stack.raft.submit(() -> calls.forEach(core::submit), () -> calls.forEach(this::onDropped), calls.size());
+    private void enqueue(List<Submission> calls, int due) {
+        stack.raft.submit(() -> calls.forEach(core::submit), () -> calls.forEach(this::onDropped), due);
+    }
+
+    private boolean hasOtherMembers() {
+        Configuration configuration = published.view().cluster().configuration();
+        return configuration != null && configuration.members().size() > 1;
+    }
+
+    @Override
+    public void offerEarlyLeases(Waiters waiters) {
+        earlyLeases.register(waiters);
     }
 
     @Override

@@ -41,6 +41,10 @@ final class CallersScenario {
     private final ManualClock clock;
     private final SteppedReplica replica;
     private final long memory;
+
+    /** How many of four callers lease. */
+    private final int leaseQuarters;
+
     private final LocalConsumers consumers;
     private final List<Runnable> readers = new ArrayList<>();
 
@@ -50,6 +54,7 @@ final class CallersScenario {
     private final List<SimulatedCaller> callers = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
     private int sent;
+    private final List<Long> refused = new ArrayList<>();
 
     /** The number of put-backs that have not completed. */
     private int returns;
@@ -71,6 +76,7 @@ final class CallersScenario {
         clock = new ManualClock(random.nextBoolean() ? 0 : Long.MAX_VALUE - 100 * MILLI);
         replica = new SteppedReplica(clock);
         memory = random.nextBoolean() ? 1_000_000 : 250;
+        leaseQuarters = random.nextBoolean() ? 1 : 3;
         consumers = new LocalConsumers(
                 replica,
                 clock.newSteppedScheduler(),
@@ -82,7 +88,7 @@ final class CallersScenario {
     /** A caller and its outcome. */
     private final class SimulatedCaller {
         final int number = callers.size();
-        final FetchMode mode = random.nextInt(4) == 0 ? FetchMode.LEASE : FetchMode.TAKE;
+        final FetchMode mode = random.nextInt(4) < leaseQuarters ? FetchMode.LEASE : FetchMode.TAKE;
         final long wait = List.of(0L, 0L, 10 * MILLI, HOUR).get(random.nextInt(4));
         final long timeout = List.of(5 * MILLI, 100 * MILLI, 5_000 * MILLI).get(random.nextInt(3));
         final long since = clock.nanoTime();
@@ -200,7 +206,8 @@ final class CallersScenario {
 
     private void step() {
         switch (random.nextInt(20)) {
-            case 0, 1 -> send(1 + random.nextInt(3));
+            case 0 -> replica.commitRemote(send(1 + random.nextInt(3)));
+            case 1 -> sendHere(send(1 + random.nextInt(3)));
             case 2, 3, 4, 5 -> enter();
             case 6 -> cancelOne();
             case 7 -> advanceTime(List.of(1L, 4L, 30L, 200L, 3_000L).get(random.nextInt(5)) * MILLI);
@@ -246,13 +253,23 @@ final class CallersScenario {
         }
     }
 
-    private void send(int count) {
+    private Command.SendAll send(int count) {
         List<MessageBody> bodies = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             bodies.add(new MessageBody(PAYLOAD, "", Map.of(), ++sent, null));
         }
         trace("send", count);
-        replica.commitRemote(new Command.SendAll("orders", bodies));
+        return new Command.SendAll("orders", bodies);
+    }
+
+    /** The lease of a waiting caller follows such a send, which may be refused or time out. */
+    private void sendHere(Command.SendAll send) {
+        trace("through this member");
+        var unused = replica.submit(send, clock.nanoTime() + 100 * MILLI).whenComplete((result, failure) -> {
+            if (failure instanceof RaftQueueException e && e.retry() == RaftQueueException.Retry.NOT_APPLIED) {
+                send.messages().forEach(message -> refused.add(message.sentAtMillis()));
+            }
+        });
     }
 
     private void enter() {
@@ -393,6 +410,7 @@ final class CallersScenario {
         callers.forEach(item -> all.addAll(item.received));
         all.addAll(replica.history.get(replica.history.size() - 1));
         all.addAll(replica.gone);
+        all.addAll(refused);
         assertThat(all).doesNotHaveDuplicates();
         if (!closed) {
             assertThat(all)

@@ -8,8 +8,9 @@ import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
-import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.EntryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,18 +27,19 @@ import org.jspecify.annotations.Nullable;
  * A replica without threads: the test triggers each command's commit, application and response. It behaves as a session
  * may; see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
  */
-final class SteppedReplica extends InMemoryReplica {
+final class SteppedReplica extends EntryReplica {
     /** A command from this node, or from another node, in which case no local caller awaits it. */
     static final class Call {
         Command command;
-        final CompletableFuture<Result> response = new CompletableFuture<>();
+        final CompletableFuture<Result> response;
         final Consumer<@Nullable Result> late;
         final long deadline;
 
         @Nullable
         Result result;
 
-        Call(Command command, long deadline, Consumer<@Nullable Result> late) {
+        Call(Command command, CompletableFuture<Result> response, long deadline, Consumer<@Nullable Result> late) {
+            this.response = response;
             this.command = command;
             this.deadline = deadline;
             this.late = late;
@@ -81,16 +83,18 @@ final class SteppedReplica extends InMemoryReplica {
     }
 
     @Override
-    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
-        var call = new Call(command, deadlineNanos, late);
+    protected void append(List<Submission> entry) {
+        entry.forEach(each -> enqueue(new Call(each.command(), each.caller, each.deadline, each::completeLate)));
+    }
+
+    private void enqueue(Call call) {
         if (rejectsAll) {
             call.fail(new NoLeaderException("refused"));
-        } else if (full && command.bodies() > 0) {
+        } else if (full && call.command.bodies() > 0) {
             call.fail(new StorageFullException("no room"));
         } else {
             waiting.add(call);
         }
-        return call.response;
     }
 
     @Override
@@ -102,7 +106,11 @@ final class SteppedReplica extends InMemoryReplica {
 
     /** Commits another member's command. */
     void commitRemote(Command command) {
-        var call = new Call(command, clock().nanoTime() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
+        var call = new Call(
+                command,
+                new CompletableFuture<>(),
+                clock().nanoTime() + Long.MAX_VALUE / 2,
+                ignored -> {}); // the clock may overflow
         var unused = call.response.thenAccept(result -> remember(result, gone));
         log.add(call);
     }

@@ -10,7 +10,7 @@ import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.EntryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientPermissions;
@@ -20,6 +20,7 @@ import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.internal.remote.DemandReport;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Clients' {@link Demands} and the services of nodes, on one thread and in simulated time. They exchange encoded requests over
@@ -76,7 +76,7 @@ final class DemandSimulation implements AutoCloseable {
     private final NodeOptions options = SingleNodeFixture.options(1 << 20);
     private final ScheduledExecutorService timer = clock.newSteppedScheduler();
 
-    final class Log extends InMemoryReplica {
+    final class Log extends EntryReplica {
         Log() {
             super(options, DemandSimulation.this.clock);
         }
@@ -87,20 +87,9 @@ final class DemandSimulation implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
-            return submitTogether(List.of(command), deadlineNanos).get(0);
-        }
-
-        @Override
-        public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
+        protected void append(List<Submission> entry) {
             entries++;
-            var applied = new CompletableFuture<List<Result>>();
-            after(
-                    COMMIT_MILLIS,
-                    () -> applied.complete(commands.stream().map(this::apply).toList()));
-            return IntStream.range(0, commands.size())
-                    .mapToObj(i -> applied.thenApply(results -> results.get(i)))
-                    .toList();
+            after(COMMIT_MILLIS, () -> applyEntry(entry));
         }
 
         @Override

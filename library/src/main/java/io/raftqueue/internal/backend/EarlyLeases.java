@@ -1,0 +1,195 @@
+package io.raftqueue.internal.backend;
+
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.SendingCommand;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts the lease of a consumer that waits on this member behind a send through this member, so that both share a log entry and
+ * the message reaches its handler after one commit. It is the lease that the consumer would have submitted after that commit, and
+ * if it finds nothing, the consumer keeps waiting. All commands of a member pass through here, on the threads that submit them.
+ *
+ * <p>{@link Incoming} says which queues a send feeds, and {@link EarlyLeaseTurns} whose turn it is. Thread-safe.
+ *
+ * @param <C> the type of the backend's calls
+ */
+public final class EarlyLeases<C extends OpenCall<?>> {
+    private static final Logger LOG = LoggerFactory.getLogger(EarlyLeases.class);
+    private static final int MIN_SWEEP_SIZE = 64;
+
+    /** The member's queue of calls. */
+    public interface Inbox<C> {
+        /**
+         * Appends calls in one step.
+         *
+         * @param due how many calls, of these and of earlier ones, should start now. 0 if more are about to follow
+         */
+        void add(List<C> calls, int due);
+    }
+
+    /**
+     * The calls of a thread that is collecting leases. The sends wait for the first lease. A lease never waits, because the
+     * order of fetches is decided under a lock.
+     */
+    private static final class Group<C> {
+        List<C> sends;
+        int size;
+
+        Group(List<C> sends) {
+            this.sends = sends;
+            this.size = sends.size();
+        }
+
+        /** Returns the sends that still wait, followed by these calls. */
+        List<C> release(List<C> calls) {
+            List<C> together = new ArrayList<>(sends);
+            together.addAll(calls);
+            sends = List.of();
+            size += calls.size();
+            return together;
+        }
+    }
+
+    private final QueueBackend backend;
+    private final BooleanSupplier hasOtherMembers;
+    private final Function<C, Command> commandOf;
+    private final Inbox<C> inbox;
+    private final List<Waiters> kinds = new CopyOnWriteArrayList<>();
+    private final Map<String, EarlyLeaseTurns> turns = new ConcurrentHashMap<>();
+    private volatile int sweepAt = MIN_SWEEP_SIZE;
+
+    @SuppressWarnings("ThreadLocalUsage") // the state is per backend
+    private final ThreadLocal<@Nullable Group<C>> collecting = new ThreadLocal<>();
+
+    public EarlyLeases(
+            QueueBackend backend, BooleanSupplier hasOtherMembers, Function<C, Command> commandOf, Inbox<C> inbox) {
+        this.backend = backend;
+        this.hasOtherMembers = hasOtherMembers;
+        this.commandOf = commandOf;
+        this.inbox = inbox;
+    }
+
+    public void register(Waiters waiters) {
+        kinds.add(waiters);
+    }
+
+    /** Passes the calls to the inbox, followed by the leases for the messages that they send. */
+    public void submit(List<C> calls) {
+        Group<C> open = collecting.get();
+        if (open != null) {
+            calls.forEach(call -> countAcks(commandOf.apply(call).unwrap()));
+            inbox.add(open.release(calls), 0);
+            return;
+        }
+        Group<C> group = null;
+        try {
+            Collection<Incoming> incoming = inspect(calls);
+            if (!incoming.isEmpty() && backend.hasLeader()) {
+                group = new Group<>(calls);
+                collecting.set(group);
+                assign(incoming, calls.get(calls.size() - 1).caller).forEach(Waiters::leaseEarly);
+            }
+        } catch (RuntimeException | Error e) { // the sends go ahead, so their callers must not get an exception
+            if (!backend.supervisor().handles(e)) {
+                LOG.error("a lease could not be submitted together with a send", e);
+            }
+        }
+        if (group == null) {
+            inbox.add(calls, calls.size());
+        } else {
+            collecting.set(null);
+            inbox.add(group.sends, group.size);
+        }
+    }
+
+    private Collection<Incoming> inspect(List<C> calls) {
+        Incoming.Collector collector = null;
+        for (int i = 0; i < calls.size(); i++) {
+            Command command = commandOf.apply(calls.get(i)).unwrap();
+            countAcks(command);
+            // A send that waits for an upgrade would be rejected for blocking the lease behind it.
+            if (Incoming.isSend(command) && mayFeedWaiter(command) && command.level() <= backend.formatLevel()) {
+                collector =
+                        collector == null ? new Incoming.Collector(backend::queueStats, this::hasWaiter) : collector;
+                collector.add(command);
+            }
+        }
+        return collector == null ? List.of() : collector.all();
+    }
+
+    /** Decides the common case without allocating memory. */
+    private boolean mayFeedWaiter(Command send) {
+        if (Incoming.hasSeveralDestinations(send) || hasWaiter(send.queue())) {
+            return true;
+        }
+        ReplicatedQueueStats stats = backend.queueStats(send.queue());
+        return stats != null && stats.isTopic();
+    }
+
+    private boolean hasWaiter(String queue) {
+        for (int i = 0; i < kinds.size(); i++) {
+            if (kinds.get(i).hasWaiter(queue)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void countAcks(Command command) {
+        if (command instanceof DeliveryCommand.SettleCommand settle && acknowledges(settle)) {
+            EarlyLeaseTurns ofQueue = turns.get(command.queue());
+            if (ofQueue != null) {
+                ofQueue.onOwnAcks(settle.deliveries().size());
+            }
+        }
+    }
+
+    private static boolean acknowledges(DeliveryCommand.SettleCommand command) {
+        return command instanceof DeliveryCommand.SettleAnyDelivery any
+                ? any.leaseMillis() == DeliveryCommand.SettleAnyDelivery.ACK
+                : command instanceof DeliveryCommand.Ack
+                        || command instanceof DeliveryCommand.AckLeased
+                        || command instanceof SendingCommand.AckAndSend;
+    }
+
+    private Map<Waiters, List<Incoming>> assign(Collection<Incoming> incoming, Future<?> send) {
+        boolean shares = hasOtherMembers.getAsBoolean();
+        Map<Waiters, List<Incoming>> byKind = new LinkedHashMap<>(4);
+        for (Incoming each : incoming) {
+            EarlyLeaseTurns ofQueue = turnsOf(each.stats());
+            Waiters next = shares && ofQueue.leavesOpen(each.stats(), send) ? null : ofQueue.next(kinds, each.queue());
+            if (next != null) {
+                byKind.computeIfAbsent(next, none -> new ArrayList<>(1)).add(each);
+            }
+        }
+        return byKind;
+    }
+
+    private EarlyLeaseTurns turnsOf(ReplicatedQueueStats stats) {
+        EarlyLeaseTurns known = turns.get(stats.name());
+        if (known != null && known.queueUid == stats.uid()) {
+            return known;
+        }
+        if (turns.size() >= sweepAt) {
+            turns.keySet().removeIf(queue -> backend.queueStats(queue) == null);
+            sweepAt = Math.max(MIN_SWEEP_SIZE, 2 * turns.size());
+        }
+        var created = new EarlyLeaseTurns(stats);
+        turns.put(stats.name(), created);
+        return created;
+    }
+}

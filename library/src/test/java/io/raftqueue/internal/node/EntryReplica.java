@@ -1,0 +1,73 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.backend.EarlyLeases;
+import io.raftqueue.internal.backend.Waiters;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** A replica without threads that forms log entries as a member does, with the leases that follow sends. */
+public abstract class EntryReplica extends InMemoryReplica {
+    private final EarlyLeases<Submission> earlyLeases =
+            new EarlyLeases<>(this, () -> this.hasOtherMembers, Submission::command, this::enqueue);
+    private final List<Submission> inbox = new ArrayList<>();
+
+    public boolean hasOtherMembers;
+
+    protected EntryReplica(NodeOptions options, Clock clock) {
+        super(options, clock);
+    }
+
+    /** Receives the calls of the next log entry. */
+    protected abstract void append(List<Submission> entry);
+
+    protected final void applyEntry(List<Submission> entry) {
+        List<Result> results =
+                applyTogether(entry.stream().map(Submission::command).toList());
+        for (int i = 0; i < entry.size(); i++) {
+            if (!entry.get(i).caller.complete(results.get(i))) {
+                entry.get(i).completeLate(results.get(i));
+            }
+        }
+    }
+
+    @Override
+    public void offerEarlyLeases(Waiters waiters) {
+        earlyLeases.register(waiters);
+    }
+
+    @Override
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
+        Submission call = call(command, deadlineNanos, late);
+        earlyLeases.submit(List.of(call));
+        return call.caller;
+    }
+
+    @Override
+    public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
+        List<Submission> calls = commands.stream()
+                .map(command -> call(command, deadlineNanos, ignored -> {}))
+                .toList();
+        earlyLeases.submit(calls);
+        return calls.stream().map(call -> call.caller).toList();
+    }
+
+    private Submission call(Command command, long deadlineNanos, Consumer<Result> late) {
+        return new Submission(command, new CompletableFuture<>(), late, deadlineNanos, clock().nanoTime());
+    }
+
+    private void enqueue(List<Submission> calls, int due) {
+        inbox.addAll(calls);
+        if (due > 0) {
+            List<Submission> entry = List.copyOf(inbox);
+            inbox.clear();
+            append(entry);
+        }
+    }
+}

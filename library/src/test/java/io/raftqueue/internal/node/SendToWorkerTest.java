@@ -1,0 +1,88 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.Subscription;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests on real nodes that the entry of a send also leases its message to a waiting worker. */
+class SendToWorkerTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void messageIsLeasedWhenItsSendReturns() throws InterruptedException {
+        try (RaftNode node =
+                        RaftNode.builder().directory(directory).standalone().start();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("localhost:0").start();
+                RaftQueueClient client =
+                        RaftQueueClient.builder().to(http.address()).open()) {
+            RaftQueue<String> topic = node.queue("events", PayloadCodec.string());
+            topic.addSubscription(Subscription.of("orders"));
+            RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+
+            assertLeasedWithSend(node, orders, orders);
+            assertLeasedWithSend(node, topic, orders);
+            assertLeasedWithSend(node, client.queue("events", PayloadCodec.string()), orders);
+        }
+    }
+
+    private static void assertLeasedWithSend(RaftNode node, RaftQueue<String> sender, RaftQueue<String> orders)
+            throws InterruptedException {
+        var checked = new Semaphore(0);
+        var member = (ReplicatedNode) node;
+        try (var worker = orders.subscribe(1, delivery -> checked.acquire())) {
+            for (int i = 0; i < 5; i++) {
+                await().pollInterval(Duration.ofMillis(1)).until(() -> member.consumers.hasWaiter("orders"));
+
+                sender.send("m");
+
+                int leased = member.backend.queueStats("orders").deliveries().leased();
+                checked.release();
+                assertThat(leased).isEqualTo(1);
+                await().pollInterval(Duration.ofMillis(1))
+                        .until(() -> node.queueStats("orders").leased() == 0);
+            }
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void idleWorkersOfOtherNodesGetMessagesOfAPacedSender() throws InterruptedException {
+        try (var cluster = ClusterFixture.started(directory, 3)) {
+            int sender = cluster.follower();
+            var handledBy = new AtomicIntegerArray(4);
+            var handled = new Semaphore(0);
+            for (int node = 1; node <= 3; node++) {
+                int own = node;
+                cluster.queue(node).subscribe(4, delivery -> {
+                    handledBy.incrementAndGet(own);
+                    handled.release();
+                });
+            }
+            RaftQueue<String> queue = cluster.queue(sender);
+
+            int sent = 0;
+            for (; sent - handledBy.get(sender) < 30 && sent < 3_000; sent++) {
+                queue.send("m");
+                assertThat(handled.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+            }
+
+            assertThat(sent - handledBy.get(sender)).isGreaterThanOrEqualTo(30);
+        }
+    }
+}

@@ -1,0 +1,387 @@
+package io.raftqueue.internal.node.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.CommandBatch;
+import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand.Ack;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.command.SendingCommand.TargetedSend;
+import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.Subscribe;
+import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.node.EntryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.text.HeaderFilter;
+import io.raftqueue.internal.time.ManualClock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Counts the commits from a send to a consumer that waits on the same member. */
+@Tag("deterministic")
+class SendToHandlerTest {
+    private static final long HOUR = TimeUnit.HOURS.toNanos(1);
+    private static final MessageBody BODY = new MessageBody(new byte[100], "", Map.of("type", "paid"), 0, null);
+    private static final Command SEND = new Command.Send("orders", BODY);
+
+    private final NodeOptions options = SingleNodeFixture.options(100);
+    private final ManualClock clock = new ManualClock(0);
+    private final Queue<List<Submission>> uncommitted = new ArrayDeque<>();
+    private final Log log = new Log();
+    private final LocalConsumers consumers = new LocalConsumers(
+            log,
+            clock.newSteppedScheduler(),
+            Runnable::run,
+            100,
+            new FetchedBytes(1 << 20, new HeapBudget(1L << 40).share()));
+    private final ClientService service =
+            new ClientService(log, log, options, clock.newSteppedScheduler(), Runnable::run);
+    private long sessions;
+
+    private final class Log extends EntryReplica {
+        Log() {
+            super(options, SendToHandlerTest.this.clock);
+        }
+
+        @Override
+        protected void append(List<Submission> entry) {
+            uncommitted.add(entry);
+        }
+
+        void commit() {
+            applyEntry(uncommitted.remove());
+        }
+
+        Result applyForOtherMember(Command command) {
+            return apply(command);
+        }
+    }
+
+    @BeforeEach
+    void createQueue() {
+        configure(Map.of(Setting.MAX_MESSAGES, 10_000L));
+    }
+
+    static Stream<Command> sends() {
+        var sending = new OutgoingMessage(BODY, 0, -1);
+        return Stream.of(
+                SEND,
+                new Command.SendAll("orders", List.of(BODY, BODY)),
+                new SendingCommand.SendEach("orders", List.of(new OutgoingMessage(BODY, 5_000, -1), sending)),
+                new SendingCommand.SendMany(
+                        "other", List.of(new TargetedSend("other", sending), new TargetedSend("orders", sending))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("sends")
+    void everyKindOfSendReachesACallerAfterOneCommit(Command send) {
+        var caller = lease("orders");
+        assertThat(uncommitted).as("waiting writes nothing").isEmpty();
+
+        submit(send);
+
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+        assertThat(caller.join()).hasSize(1);
+        assertThat(consumers.memory.used()).isZero();
+    }
+
+    @Test
+    void sendOfAnAckReachesACallerAfterOneCommit() {
+        log.applyForOtherMember(new Command.Send("first", BODY));
+        var leased = (Result.Leased) log.applyForOtherMember(new Lease("first", 1, 0, 0, 7));
+        var caller = lease("orders");
+
+        submit(new SendingCommand.AckAndSend(
+                "first", leased.queueUid(), deliveryOf(leased), List.of(new TargetedSend("orders", BODY))));
+
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,true", "true,false", "true,true"})
+    void clientsSendAndWaitLikeCallers(boolean clientSends, boolean clientWaits) {
+        CompletableFuture<?> waiter = clientWaits ? leaseAsClient("orders") : lease("orders");
+
+        if (clientSends) {
+            sendAsClient(SEND);
+        } else {
+            submit(SEND);
+        }
+
+        assertThat(commitsUntil(waiter)).isEqualTo(1);
+    }
+
+    @Test
+    void topicReachesItsMatchingSubscribersAfterOneCommit() {
+        subscribe(subscriber("a", "paid"), subscriber("b", "paid"), subscriber("c", "paid"), subscriber("d", "lost"));
+        var waiters = CompletableFuture.allOf(lease("a"), lease("b"), leaseAsClient("c"));
+        var unmatched = lease("d");
+
+        sendAsClient(new Command.Send("events", BODY));
+
+        assertThat(uncommittedLeases()).containsExactlyInAnyOrder("a", "b", "c");
+        assertThat(commitsUntil(waiters)).isEqualTo(1);
+        assertThat(unmatched).isNotDone();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PAUSED,1", "DELAY,1000", "MAX_LEASED,5", "TENANT_MAX_LEASED,5", "MAX_DELIVERIES,1", "MAX_DELIVERIES,3"
+    })
+    void someSettingsExcludeEarlyLeases(Setting setting, long value) {
+        configure(Map.of(setting, value));
+        lease("orders");
+        leaseAsClient("orders");
+
+        submit(SEND);
+        submit(SEND);
+
+        assertThat(uncommittedLeases()).isEmpty();
+    }
+
+    @Test
+    void delayedSendGetsNoLease() {
+        lease("orders");
+
+        submit(new SendingCommand.SendEach("orders", List.of(new OutgoingMessage(BODY, 5_000, -1))));
+
+        assertThat(uncommittedLeases()).isEmpty();
+    }
+
+    @Test
+    void sendThatWaitsForAnUpgradeGetsNoLease() {
+        log.formatLevel(CommandCodec.LEVEL_7 - 1);
+        lease("orders");
+
+        submit(new SendingCommand.SendMany("orders", List.of(new TargetedSend("orders", BODY))));
+
+        assertThat(uncommittedLeases()).isEmpty();
+    }
+
+    @Test
+    void takeIsNotEarlyAndKeepsItsTurn() {
+        var taker = enter("orders", FetchMode.TAKE, 1);
+        var leaser = lease("orders");
+
+        submit(SEND);
+
+        assertThat(commitsUntil(taker)).isEqualTo(2);
+        assertThat(leaser).isNotDone();
+    }
+
+    @Test
+    void callerKeepsWaitingIfItsLeaseFindsNothing() {
+        var caller = lease("orders");
+        submit(SEND);
+        List<Submission> entry = uncommitted.remove();
+        entry.get(0).fail(new NoLeaderException("refused"));
+        uncommitted.add(entry.subList(1, 2));
+
+        log.commit();
+
+        assertThat(caller).isNotDone();
+        assertThat(uncommitted).isEmpty();
+        assertThat(consumers.memory.used()).isZero();
+        submit(SEND);
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+    }
+
+    @Test
+    void callerKeepsWaitingIfTheWholeEntryFails() {
+        var caller = lease("orders");
+        submit(SEND);
+
+        uncommitted.remove().forEach(call -> call.fail(new NoLeaderException("no leader took it")));
+        clock.advance(Duration.ofSeconds(1));
+
+        assertThat(caller).isNotDone();
+        assertThat(uncommitted).isEmpty();
+        log.applyForOtherMember(SEND);
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+    }
+
+    @Test
+    void memoryIsReservedForTheIncomingMessages() {
+        var caller = enter("orders", FetchMode.LEASE, 3);
+
+        submit(new Command.SendAll("orders", List.of(BODY, BODY, BODY)));
+
+        assertThat(consumers.memory.used()).isGreaterThanOrEqualTo(300);
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+        assertThat(caller.join()).hasSize(3);
+    }
+
+    @Test
+    void eachSendInFlightHasItsOwnLeaseUpToALimit() {
+        var callers = Stream.generate(() -> lease("orders")).limit(100).toList();
+
+        for (int i = 0; i < 100; i++) {
+            submit(SEND);
+        }
+
+        assertThat(uncommittedLeases()).hasSize(WaitingCallers.MAX_EARLY_LEASES);
+        for (int i = 0; i < WaitingCallers.MAX_EARLY_LEASES; i++) {
+            assertThat(commitsUntil(callers.get(i))).isEqualTo(1);
+        }
+        commitsUntil(callers.get(99));
+    }
+
+    @Test
+    void callersAndClientsTakeTurns() {
+        List<CompletableFuture<?>> callers = new ArrayList<>();
+        List<CompletableFuture<?>> clients = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            callers.add(lease("orders"));
+            clients.add(leaseAsClient("orders"));
+        }
+
+        for (int i = 0; i < 6; i++) {
+            submit(SEND);
+            log.commit();
+        }
+
+        assertThat(callers).filteredOn(CompletableFuture::isDone).hasSize(3);
+        assertThat(clients).filteredOn(CompletableFuture::isDone).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false,0,0", "true,false,1,4", "true,true,170,200"})
+    void workersOfOtherMembersGetTheirShare(boolean otherMembers, boolean otherWorkers, int min, int max) {
+        log.hasOtherMembers = otherMembers;
+        int open = 0;
+        var caller = lease("orders");
+
+        for (int i = 0; i < 600; i++) {
+            submit(SEND);
+            boolean isOpen = uncommittedLeases().isEmpty();
+            open += isOpen ? 1 : 0;
+            log.commit();
+            if (isOpen && otherWorkers) {
+                var leased = (Result.Leased) log.applyForOtherMember(new Lease("orders", 1, 0, 0, 7));
+                log.applyForOtherMember(new Ack("orders", leased.queueUid(), List.of(deliveryOf(leased))));
+                log.commit();
+            } else {
+                commitsUntil(caller);
+                FetchedMessage message = caller.join().get(0);
+                submit(new Ack(
+                        "orders",
+                        message.queueUid(),
+                        List.of(new Delivery(message.id(), message.lease().entry()))));
+                log.commit();
+                caller = lease("orders");
+            }
+        }
+
+        assertThat(log.queueStats("orders").deliveries().acked()).isEqualTo(600);
+        assertThat(open).isBetween(min, max);
+    }
+
+    /** Otherwise the lease behind the next send would get the message before another member has seen it. */
+    @Test
+    void noLeaseIsEarlyUntilTheSendForAllMembersIsApplied() {
+        log.hasOtherMembers = true;
+        do {
+            while (!uncommitted.isEmpty()) {
+                log.commit();
+            }
+            lease("orders");
+            submit(SEND);
+        } while (!uncommittedLeases().isEmpty() && log.queueStats("orders").nextId() < 1_000);
+
+        submit(SEND);
+
+        assertThat(uncommittedLeases()).isEmpty();
+    }
+
+    private int commitsUntil(CompletableFuture<?> waiter) {
+        int commits = 0;
+        for (; !waiter.isDone(); commits++) {
+            log.commit();
+        }
+        assertThat(waiter).isCompleted();
+        return commits;
+    }
+
+    private List<String> uncommittedLeases() {
+        return uncommitted.stream()
+                .flatMap(List::stream)
+                .map(call -> call.command().unwrap())
+                .filter(Lease.class::isInstance)
+                .map(Command::queue)
+                .toList();
+    }
+
+    private static Delivery deliveryOf(Result.Leased leased) {
+        return new Delivery(leased.firstId(), leased.entry());
+    }
+
+    private void configure(Map<Setting, Long> settings) {
+        log.applyForOtherMember(new Command.Configure("orders", settings));
+    }
+
+    private void subscribe(Subscriber... subscribers) {
+        log.applyForOtherMember(new Subscribe("events", List.of(subscribers), false, 0));
+    }
+
+    private static Subscriber subscriber(String queue, String type) {
+        var term = new HeaderFilter.Term("type", HeaderFilter.Match.EQUALS, type);
+        return new Subscriber(queue, new HeaderFilter(List.of(term)), false);
+    }
+
+    private void submit(Command command) {
+        var unused = log.submit(command, clock.nanoTime() + HOUR);
+    }
+
+    private Caller<List<FetchedMessage>> lease(String queue) {
+        return enter(queue, FetchMode.LEASE, 1);
+    }
+
+    private Caller<List<FetchedMessage>> enter(String queue, FetchMode mode, int max) {
+        var caller = new Caller<List<FetchedMessage>>(new Lifecycle(), max, HOUR, Runnable::run, messages -> messages);
+        consumers.enter(queue, mode, caller, HOUR);
+        return caller;
+    }
+
+    private CompletableFuture<byte[]> leaseAsClient(String queue) {
+        return request(new ClientRequest.AwaitLease(++sessions, 2, new Lease(queue, 1, 0, 0, 7), 10_000));
+    }
+
+    private void sendAsClient(Command send) {
+        var batch = new CommandBatch(CommandCodec.LEVEL, new UUID(0, ++sessions), 0, 1, List.of(send));
+        var unused = request(new ClientRequest.Apply(batch, 0, 0));
+    }
+
+    private CompletableFuture<byte[]> request(ClientRequest request) {
+        return service.respond(
+                new ClientRequest.Envelope(ClientRequest.VERSION, null, request),
+                CommandCodec.LEVEL,
+                (role, queue) -> true,
+                new CompletableFuture<>());
+    }
+}
