@@ -105,6 +105,7 @@
     <playwright.version>1.64.0</playwright.version>
     <amqp-client.version>5.38.0</amqp-client.version>
     <jnats.version>2.21.4</jnats.version>
+    <artemis.version>2.57.0</artemis.version>
     <axe.version>4.11.3</axe.version>
 
     <error-prone.version>2.42.0</error-prone.version>
@@ -242,6 +243,11 @@
         <groupId>io.nats</groupId>
         <artifactId>jnats</artifactId>
         <version>${jnats.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.artemis</groupId>
+        <artifactId>artemis-server</artifactId>
+        <version>${artemis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -210,11 +210,30 @@
           <groupId>com.rabbitmq</groupId>
           <artifactId>amqp-client</artifactId>
           <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <!-- RabbitMQ's client uses plain sockets here, and its Netty would replace the version that Artemis runs on. -->
+              <groupId>io.netty</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
         <dependency>
           <groupId>io.nats</groupId>
           <artifactId>jnats</artifactId>
           <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.artemis</groupId>
+          <artifactId>artemis-server</artifactId>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <!-- Only clustered brokers use JGroups. -->
+              <groupId>org.jgroups</groupId>
+              <artifactId>jgroups</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
       </dependencies>
     </profile>

@@ -10,8 +10,10 @@ import java.util.function.ToDoubleFunction;
 
 /** Measurements interleaved with those of a baseline, so that machine load affects both equally. */
 public final class InterleavedComparison {
+    /** The number of measured rounds. */
+    public static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
+
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 60));
-    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
 
     /** Takes each measurement once. */
     public interface Round {

@@ -11,16 +11,24 @@ record Case(String label, Measurement measurement) {
         double of(Workloads system) throws Exception;
     }
 
+    /** Whether the label matches {@code -Dbenchmark.cases=REGEX}. */
+    static boolean isSelected(String label) {
+        return Pattern.compile(System.getProperty("benchmark.cases", ""))
+                .matcher(label)
+                .find();
+    }
+
+    static List<Case> selected(List<Case> all) {
+        return all.stream().filter(each -> isSelected(each.label())).toList();
+    }
+
     /**
-     * Measures the cases whose label matches {@code -Dbenchmark.cases=REGEX} on both systems in turns, and prints the medians.
+     * Measures the selected cases on both systems in turns, and prints the medians.
      *
      * @param theirs null to measure only RaftQueue
      */
     static void compare(List<Case> all, Workloads ours, String peer, @Nullable Workloads theirs) throws Exception {
-        Pattern selected = Pattern.compile(System.getProperty("benchmark.cases", ""));
-        List<Case> cases = all.stream()
-                .filter(each -> selected.matcher(each.label()).find())
-                .toList();
+        List<Case> cases = selected(all);
         // The JVM needs many more messages to warm up, and would otherwise compile during the peer's turns.
         InterleavedComparison.warmUp(turns -> {
             for (Case each : cases) {

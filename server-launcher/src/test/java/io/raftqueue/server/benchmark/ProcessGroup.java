@@ -25,10 +25,28 @@ final class ProcessGroup implements AutoCloseable {
     }
 
     Process start(String name, Map<String, String> environment, String... command) throws IOException {
-        var builder = new ProcessBuilder(command)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve(name + ".log").toFile());
+        return start(
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(log(name).toFile()),
+                environment);
+    }
+
+    /** Starts a process whose stdout the caller reads, so that only its stderr is logged. */
+    Process startPiped(String name, List<String> command) throws IOException {
+        return start(new ProcessBuilder(command).redirectError(log(name).toFile()), Map.of());
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    Path log(String name) {
+        return directory.resolve(name + ".log");
+    }
+
+    private Process start(ProcessBuilder builder, Map<String, String> environment) throws IOException {
+        builder.directory(directory.toFile());
         builder.environment().putAll(common);
         builder.environment().putAll(environment);
         Process process = builder.start();

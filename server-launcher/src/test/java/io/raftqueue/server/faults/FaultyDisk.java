@@ -52,6 +52,7 @@ public final class FaultyDisk {
     private static final int NO_SPACE = 28;
     private static final int FSYNC_HANGS = 32;
     private static final int COUNTS = 64;
+    private static final int FSYNCS = 92;
 
     private final Path directory;
     private final Path library;
@@ -195,6 +196,11 @@ public final class FaultyDisk {
     /** Returns the total number of calls affected by this kind of fault. */
     public int count(Count counter) {
         return get(COUNTS + 4 * counter.ordinal());
+    }
+
+    /** Returns the total number of fsync and fdatasync calls of the processes, in any directory, with or without a fault. */
+    public int fsyncs() {
+        return get(FSYNCS);
     }
 
     /** Returns the total number of processes that have used this disk. */

@@ -41,7 +41,8 @@ struct control {
     int32_t shortened;
     int32_t refused_growth;
     int32_t hung;
-    int32_t unused_counters[COUNTERS - 7];
+    int32_t fsyncs; /* of any file, because checking its path would slow a healthy disk */
+    int32_t unused_counters[COUNTERS - 8];
 };
 
 static struct control off;
@@ -129,6 +130,7 @@ static int fail(int error, int32_t *counter) {
 /* ---- fsync ---- */
 
 static int before_fsync(int fd) {
+    count(&control->fsyncs);
     if (on(&control->fsync_hangs) && is_ours(fd)) {
         count(&control->hung);
         while (on(&control->fsync_hangs)) {
