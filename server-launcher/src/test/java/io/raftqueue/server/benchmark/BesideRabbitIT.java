@@ -1,5 +1,7 @@
 package io.raftqueue.server.benchmark;
 
+import io.raftqueue.Role;
+import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.server.benchmark.BrokerClient.Handlers;
 import io.raftqueue.server.benchmark.BrokerClient.Order;
 import io.raftqueue.server.faults.FaultyDisk;
@@ -9,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -96,6 +99,18 @@ final class BesideRabbitIT {
                     system -> system.handledPerSecond(2, 50, BLOCKING, Duration.ofMillis(5), 8_000)),
             new Case("sends/s, 1 KiB to 50 queues", system -> system.sendsPerSecondToMany(2, 50, 1 << 10, 256)));
 
+    static final List<Case> EMBEDDED_CASES = List.of(
+            new Case(
+                    "p50 us, send to handler, 100/s",
+                    system -> system.sendToHandler(0, 1, EIGHT, 100).p50Micros()),
+            new Case(
+                    "p50 us, send to handler, 2,000/s",
+                    system -> system.sendToHandler(0, 1, EIGHT, 2_000).p50Micros()),
+            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
+            new Case("sends/s, 16 threads", system -> system.fleetSendsPerSecond(16)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
+            new Case("handled/s, 8 handlers", system -> system.handledPerSecond(0, EIGHT, Duration.ZERO, 40_000)));
+
     private static Case inOrder(String label, int handlers, Order order, Duration work, int backlog) {
         return new Case(
                 "handled/s in order, 2 ms away, " + label,
@@ -125,6 +140,40 @@ final class BesideRabbitIT {
         compare(SERVICE_CASES, slowDisks());
     }
 
+    /** On slow disks, RaftQueue's senders and handlers run inside a follower, and then inside the leader. */
+    @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    void insideEmbeddedMembers() throws Exception {
+        List<Case> cases = Case.selected(EMBEDDED_CASES);
+        Map<String, String> disk = slowDisks();
+        try (var rabbit = startRabbit(disk);
+                var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
+                var ours = new EmbeddedCluster(directory.resolve("ours"), disk)) {
+            InterleavedComparison.warmUp(turns -> measureInMembers(cases, ours, null, turns));
+            InterleavedComparison.compareWith(nameOf(rabbit), turns -> measureInMembers(cases, ours, theirs, turns));
+        }
+    }
+
+    private static void measureInMembers(
+            List<Case> cases, EmbeddedCluster ours, @Nullable Workloads theirs, InterleavedComparison turns)
+            throws Exception {
+        for (Case each : cases) {
+            double inFollower = ours.measure(each, Role.FOLLOWER);
+            double baseline = theirs == null ? Double.NaN : each.measurement().of(theirs);
+            turns.addSample("follower: " + each.label(), inFollower, baseline);
+            turns.addSample("leader: " + each.label(), ours.measure(each, Role.LEADER), baseline);
+        }
+    }
+
+    private @Nullable RabbitCluster startRabbit(Map<String, String> disk) throws Exception {
+        String bin = System.getProperty("rabbitmq.bin");
+        return bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin), disk);
+    }
+
+    private static String nameOf(@Nullable RabbitCluster rabbit) {
+        return rabbit == null ? "" : "RabbitMQ " + rabbit.version();
+    }
+
     private Map<String, String> slowDisks() throws Exception {
         return FaultyDisk.below(directory, directory)
                 .slowFsync(Duration.ofMillis(2))
@@ -132,14 +181,13 @@ final class BesideRabbitIT {
     }
 
     private void compare(List<Case> cases, Map<String, String> disk) throws Exception {
-        String bin = System.getProperty("rabbitmq.bin");
         Map<String, String> environment = new HashMap<>(disk);
         environment.put("JAVA_TOOL_OPTIONS", "-Xmx256m");
-        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin), disk);
+        try (var rabbit = startRabbit(disk);
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
                 var cluster = new ShippedCluster(directory.resolve("ours"), environment);
                 var ours = new Workloads(cluster.leader().port(), RaftQueueBrokerClient::new)) {
-            Case.compare(cases, ours, rabbit == null ? "" : "RabbitMQ " + rabbit.version(), theirs);
+            Case.compare(cases, ours, nameOf(rabbit), theirs);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.raftqueue.server.benchmark;
 
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
@@ -11,9 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The Java client with its default settings. */
+/** The Java client or an embedded node, with its default settings. */
 final class RaftQueueBrokerClient implements BrokerClient {
-    private final RaftQueueClient client;
+    private final QueueProvider provider;
+    private final Runnable onClose;
     private final Map<String, RaftQueue<byte[]>> queues = new ConcurrentHashMap<>();
 
     RaftQueueBrokerClient(int port) {
@@ -21,11 +24,18 @@ final class RaftQueueBrokerClient implements BrokerClient {
     }
 
     RaftQueueBrokerClient(RaftQueueClient client) {
-        this.client = client;
+        provider = client;
+        onClose = client::close;
+    }
+
+    /** Several clients can share the node, so none closes it. */
+    RaftQueueBrokerClient(RaftNode node) {
+        provider = node;
+        onClose = () -> {};
     }
 
     private RaftQueue<byte[]> queue(String name) {
-        return queues.computeIfAbsent(name, unused -> client.queue(name, PayloadCodec.bytes()));
+        return queues.computeIfAbsent(name, unused -> provider.queue(name, PayloadCodec.bytes()));
     }
 
     @Override
@@ -58,6 +68,6 @@ final class RaftQueueBrokerClient implements BrokerClient {
 
     @Override
     public void close() {
-        client.close();
+        onClose.run();
     }
 }

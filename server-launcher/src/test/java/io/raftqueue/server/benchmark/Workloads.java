@@ -26,6 +26,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -93,7 +94,9 @@ final class Workloads implements AutoCloseable {
             throws InterruptedException {
         byte[] payload = payload(bytes);
         long end = System.nanoTime() + NANOS;
-        return Load.run(inFlight, () -> System.nanoTime() < end, () -> client.send(queue, payload));
+        var first = new AtomicBoolean(true); // the setup of a cold JVM can outlast a short run
+        return Load.run(
+                inFlight, () -> first.getAndSet(false) || System.nanoTime() < end, () -> client.send(queue, payload));
     }
 
     private void purge() throws Exception {
