@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.log.disk.SmallDisk;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -101,11 +100,7 @@ class FullDiskSeedsTest {
                 .mapToObj(i -> "n" + i + "=" + addresses.get(i))
                 .toArray(String[]::new);
         for (int i = 0; i < count; i++) {
-            try {
-                disks.add(SmallDisk.mount(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), megabytes));
-            } catch (IOException e) {
-                Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
-            }
+            disks.add(SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), megabytes));
             nodes.add(RaftNode.builder()
                     .id("n" + i)
                     .directory(disks.get(i).mountPoint().resolve("data"))

@@ -7,7 +7,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.log.disk.SmallDisk;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,11 +72,7 @@ class HalfFullFollowerTest {
     @Test
     void followerCatchesUpWithoutASecondCopy() throws Exception {
         for (int i = 0; i < nodes.length; i++) {
-            try {
-                disks.add(SmallDisk.mount(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), DISK_MEGABYTES));
-            } catch (IOException e) {
-                Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
-            }
+            disks.add(SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), DISK_MEGABYTES));
             start(i);
         }
         for (int i = 0; i < BACKLOG; i++) {

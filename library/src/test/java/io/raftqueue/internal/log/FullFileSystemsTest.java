@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.log.disk.SmallDisk;
-import io.raftqueue.simulation.Prerequisites;
-import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -41,14 +39,7 @@ class FullFileSystemsTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource
     void takesContinueAndLogDoesNotFail(SmallDisk.Kind kind) throws Exception {
-        SmallDisk mounted;
-        try {
-            mounted = SmallDisk.mount(kind, directory, 400);
-        } catch (IOException e) {
-            Prerequisites.missing("a mounted " + kind + " file system (" + e.getMessage() + ")");
-            return;
-        }
-        try (SmallDisk disk = mounted) {
+        try (SmallDisk disk = SmallDisk.mountOrSkip(kind, directory, 400)) {
             Path data = disk.mountPoint().resolve("data");
             LogFixture f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
             LogQueueModel model = new LogQueueModel(f.log);

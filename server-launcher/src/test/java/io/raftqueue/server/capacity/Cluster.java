@@ -8,7 +8,6 @@ import io.raftqueue.internal.log.disk.SmallDisk;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.capacity.probe.Probe;
 import io.raftqueue.server.secrets.Trust;
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -55,13 +54,9 @@ final class Cluster implements AutoCloseable {
         if (!shape.has(Setup.DISK_MB)) {
             return path;
         }
-        try {
-            SmallDisk disk = SmallDisk.mount(SmallDisk.Kind.TMPFS, path, shape.get(Setup.DISK_MB));
-            disks.add(disk);
-            return disk.mountPoint().resolve("data");
-        } catch (IOException e) {
-            return Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
-        }
+        SmallDisk disk = SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, path, shape.get(Setup.DISK_MB));
+        disks.add(disk);
+        return disk.mountPoint().resolve("data");
     }
 
     private static Path writeAgent(Path jar) throws IOException {

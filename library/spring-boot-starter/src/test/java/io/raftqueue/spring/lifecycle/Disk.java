@@ -3,7 +3,6 @@ package io.raftqueue.spring.lifecycle;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.raftqueue.internal.log.disk.SmallDisk;
-import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -24,16 +23,8 @@ final class Disk implements AutoCloseable {
 
     /** @param fillable whether to mount a small file system, which needs root */
     Disk(Path path, boolean fillable) {
-        fileSystem = fillable ? mount(path) : null;
+        fileSystem = fillable ? SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, path, MEGABYTES) : null;
         directory = (fileSystem == null ? path : fileSystem.mountPoint()).resolve("data");
-    }
-
-    private static SmallDisk mount(Path path) {
-        try {
-            return SmallDisk.mount(SmallDisk.Kind.TMPFS, path, MEGABYTES);
-        } catch (IOException e) {
-            return Prerequisites.missing("a mounted tmpfs (" + e.getMessage() + ")");
-        }
     }
 
     Path directory() {

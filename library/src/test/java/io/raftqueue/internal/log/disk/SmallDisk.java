@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log.disk;
 
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -33,12 +34,16 @@ public final class SmallDisk implements AutoCloseable {
         this.mountPoint = mountPoint;
     }
 
-    /**
-     * Creates and mounts a file system.
-     *
-     * @throws IOException if this machine cannot mount it; the message says why
-     */
-    public static SmallDisk mount(Kind kind, Path directory, int megabytes) throws IOException {
+    /** Creates and mounts a file system. If this machine cannot, the test lacks a {@linkplain Prerequisites prerequisite}. */
+    public static SmallDisk mountOrSkip(Kind kind, Path directory, int megabytes) {
+        try {
+            return mount(kind, directory, megabytes);
+        } catch (IOException e) {
+            return Prerequisites.missing("a mounted " + kind + " file system (" + e.getMessage() + ")");
+        }
+    }
+
+    private static SmallDisk mount(Kind kind, Path directory, int megabytes) throws IOException {
         Path image = directory.resolve("image");
         Path mountPoint = Files.createDirectories(directory.resolve("mounted"));
         if (kind == Kind.TMPFS) {
