@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A name with its address and its disk, and the process that last had them. */
 final class Instance {
+    final int number;
     final String id;
     final String host;
     final Disk disk;
@@ -21,9 +22,10 @@ final class Instance {
     private Version version = Version.BLUE;
     private @Nullable Process process;
 
-    Instance(Platform platform, Journal journal, String id, String host, Disk disk) {
+    Instance(Platform platform, Journal journal, int number, String id, String host, Disk disk) {
         this.platform = platform;
         this.journal = journal;
+        this.number = number;
         this.id = id;
         this.host = host;
         this.disk = disk;

@@ -36,6 +36,9 @@ final class Platform implements AutoCloseable {
     /** For runs with faults, after which leases must expire. */
     private static final Duration SHORT_LEASE = Duration.ofSeconds(20);
 
+    /** The number of the instance that bootstraps a cluster without a list of members. The others count from 1. */
+    private static final int BOOTSTRAP_NUMBER = 0;
+
     private static final String SERVICE_NAME = "service.test";
 
     private final Path directory;
@@ -79,10 +82,10 @@ final class Platform implements AutoCloseable {
 
     /** The first deployment. Without a list of members, an instance that runs only once bootstraps the cluster. */
     void install(Version version) throws IOException, InterruptedException {
-        List<Instance> bootstrapping = layout == Layout.NEW_NAMES ? List.of(instance(0)) : List.of();
+        List<Instance> bootstrapping = layout == Layout.NEW_NAMES ? List.of(instance(BOOTSTRAP_NUMBER)) : List.of();
         for (Instance instance : bootstrapping) {
             instances.add(instance);
-            instance.start(version, "--raftqueue.bootstrap=true");
+            instance.start(version);
             instance.awaitReady();
         }
         Instance first = add(SIZE, version).get(0);
@@ -128,7 +131,7 @@ final class Platform implements AutoCloseable {
         return known.computeIfAbsent(number, unused -> {
             String id = id(number);
             var disk = new Disk(directory.resolve(id), events.contains(Event.FULL_DISK));
-            return new Instance(this, journal, id, host(number), disk);
+            return new Instance(this, journal, number, id, host(number), disk);
         });
     }
 
@@ -176,7 +179,7 @@ final class Platform implements AutoCloseable {
                 "--raftqueue.drain=1500ms",
                 "--raftqueue.queues.billing.time-to-live=" + version.timeToLive));
         arguments.addAll(extra);
-        arguments.addAll(membership(instance, extra));
+        arguments.addAll(membership(instance));
         Duration lease = events.stream().anyMatch(Event::isFault) ? SHORT_LEASE : LONG_LEASE;
         for (String queue : List.of("quick", "grouped", "billing", "exports")) {
             arguments.add("--raftqueue.queues." + queue + ".max-deliveries=2");
@@ -191,19 +194,19 @@ final class Platform implements AutoCloseable {
         return process;
     }
 
-    private List<String> membership(Instance instance, List<String> extra) {
+    private List<String> membership(Instance instance) {
         String members = "--raftqueue.members="
                 + IntStream.rangeClosed(1, SIZE)
                         .mapToObj(number -> id(number) + "=" + address(number))
                         .collect(Collectors.joining(","));
         String voters = "--raftqueue.voters=" + SIZE;
-        String address = "--raftqueue.raft-address=" + address(Integer.parseInt(instance.id.substring(4)));
+        String address = "--raftqueue.raft-address=" + address(instance.number);
         return switch (layout) {
             case FIXED -> List.of(members);
             case STATEFUL_SET -> List.of(members, voters, address);
             case NEW_NAMES ->
-                extra.contains("--raftqueue.bootstrap=true")
-                        ? List.of(voters, address)
+                instance.number == BOOTSTRAP_NUMBER
+                        ? List.of(voters, address, "--raftqueue.bootstrap=true")
                         : List.of(voters, address, "--raftqueue.join=" + SERVICE_NAME + ":" + port(0));
         };
     }
