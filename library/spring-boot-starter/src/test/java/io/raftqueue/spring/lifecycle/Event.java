@@ -111,7 +111,6 @@ enum Event {
             platform.remove(order);
         }
     },
-    /** The first of the faults. The events before it are graceful. */
     KILL {
         @Override
         void run(Platform platform, List<Instance> order, Version current, Random random) throws Exception {
@@ -197,8 +196,21 @@ enum Event {
     /** @param order the instances, shuffled */
     abstract void run(Platform platform, List<Instance> order, Version current, Random random) throws Exception;
 
+    /** Whether a process is killed or a disk fails. In all other events, processes stop gracefully. */
     boolean isFault() {
-        return compareTo(KILL) >= 0;
+        return switch (this) {
+            case KILL, LOST_DISK, FULL_DISK, DAMAGED_FILE, LOST_MACHINE -> true;
+            case ROLLING_UPDATE,
+                    CANARY,
+                    ROLLBACK,
+                    FAILED_START,
+                    STOP_ALL,
+                    SCALE_OUT_AND_IN,
+                    SCALE_TO_THE_LIMIT,
+                    SCALE_TO_ZERO,
+                    ROLLING_REPLACEMENT,
+                    BLUE_BESIDE_GREEN -> false;
+        };
     }
 
     /** Whether a random sequence may contain this event. */
