@@ -74,8 +74,17 @@ class CoreSessionHost implements SessionHost {
     }
 
     @Override
-    public void recordCommit(long submittedAt) {
-        long now = core.env.nanoTime().getAsLong();
+    public long nanoTime() {
+        return core.env.nanoTime().getAsLong();
+    }
+
+    @Override
+    public long fsyncNanos() {
+        return core.sync.typicalNanos();
+    }
+
+    @Override
+    public void recordCommit(long submittedAt, long now) {
         core.commitLatency.record(now - submittedAt, now);
     }
 

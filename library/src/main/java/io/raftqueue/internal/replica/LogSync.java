@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
@@ -9,8 +10,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Calls fsync on the log, one call at a time; each call covers everything appended during the previous one (group
- * commit). The Raft thread makes the call itself, except on a leader that can commit without its own copy: there
- * another thread does, so that a hung disk does not stall the leader. Owned by the Raft thread.
+ * commit). The Raft thread makes the call itself, which saves each commit two thread switches, unless it has work that needs no
+ * fsync of its own. Then another thread does: for a leader that can commit without its copy, and for a follower with calls in
+ * progress. Owned by the Raft thread.
  */
 final class LogSync {
     private static final long NO_SPACE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -22,9 +24,13 @@ final class LogSync {
     private final Consensus consensus;
     private final LongSupplier sampledTime;
     private volatile boolean inFlight;
+    private long startedAt;
     private volatile boolean awaited;
     /** When fsync last failed for lack of space, or 0. It is retried after a pause. */
     private volatile long noSpaceAt;
+
+    private volatile long lastNanos;
+    private volatile long typicalNanos;
 
     LogSync(Environment env, Consensus consensus, LongSupplier sampledTime) {
         this.env = env;
@@ -36,14 +42,18 @@ final class LogSync {
     /**
      * Calls fsync for what was appended, unless a call is running.
      *
-     * @param othersSuffice whether others can commit without this member's copy: then its disk must not block the raft
-     *     thread. Otherwise that thread calls fsync itself, which saves each commit two thread switches
+     * @param inBackground whether another thread is to make the call
      */
-    void pump(boolean othersSuffice) {
+    void pump(boolean inBackground) {
+        if (inFlight && consensus.role() != RaftRole.LEADER && isOverdue()) {
+            // A follower with a hung disk must fall silent, so that a leader who cannot commit without it steps down.
+            trySync();
+        }
         if (inFlight || log.durableIndex() >= log.lastIndex() || isBackingOff()) {
             return;
         }
-        if (othersSuffice) {
+        if (inBackground) {
+            startedAt = sampledTime.getAsLong();
             inFlight = true;
             env.fsyncs().execute(() -> {
                 fsync();
@@ -72,20 +82,38 @@ final class LogSync {
         }
     }
 
+    /** Returns the duration of an fsync: the shorter of the last two, so that one stall does not count. */
+    long typicalNanos() {
+        return typicalNanos;
+    }
+
+    private boolean isOverdue() {
+        return sampledTime.getAsLong() - startedAt
+                > consensus.options().heartbeatInterval().toNanos();
+    }
+
     private boolean isBackingOff() {
         return noSpaceAt != 0 && env.nanoTime().getAsLong() - noSpaceAt < NO_SPACE_BACKOFF_NANOS;
     }
 
-    /** Calls fsync. Any failure except a full disk is fatal for the log, and so for the node. */
     private void fsync() {
-        latency.begin(env.nanoTime().getAsLong());
+        long start = env.nanoTime().getAsLong();
+        latency.begin(start);
+        trySync();
+        long end = env.nanoTime().getAsLong();
+        latency.end(end);
+        typicalNanos = Math.min(lastNanos, end - start);
+        lastNanos = end - start;
+    }
+
+    /** Any failure except a full disk is fatal for the log, and so for the node. */
+    private void trySync() {
         try {
             log.sync();
             noSpaceAt = 0;
         } catch (NoSpaceException full) {
             noSpaceAt = env.nanoTime().getAsLong() | 1;
         }
-        latency.end(env.nanoTime().getAsLong());
     }
 
     private void onDurable() {

@@ -293,7 +293,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         forwarded.pump();
         consensus.flush(now, forwarded.lastRemoteIndex());
         boolean othersSuffice = canCommitWithoutSelf();
-        sync.pump(othersSuffice);
+        sync.pump(consensus.role() == RaftRole.LEADER ? othersSuffice : !session.idle());
         long durable = log.durableIndex();
         consensus.flush(now, forwarded.lastRemoteIndex());
         sync.setAwaited(!othersSuffice || consensus.commitAwaitsLocalSync(), durable);

@@ -61,10 +61,36 @@ class SlowDiskScenariosTest {
     @Test
     void nothingIsAcknowledgedWhileMostDisksHang() {
         SimulatedMember leader = scenario.leader();
-        scenario.followers().forEach(this::stallDisk);
+        scenario.followers().forEach(follower -> follower.disk.fsyncLatency(() -> STALL_NANOS));
+        assertSendsWithinOneSecond(leader); // its fsyncs are the last fast ones
         CompletableFuture<Result> call = scenario.send(leader, 8, 5);
         scenario.advance(6);
         assertThat(call.handle((sent, failure) -> failure).join()).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void callersOfAFollowerDoNotWaitForItsFsync() {
+        SimulatedMember follower = scenario.followers().get(0);
+        scenario.advance(1);
+        follower.disk.fsyncLatency(() -> 60 * SimulatedNodes.MILLI);
+        for (int i = 0; i < 20; i++) {
+            long start = scenario.nodes.now;
+            assertSendsWithinOneSecond(follower);
+            assertThat(scenario.nodes.now - start).as("send %d", i).isLessThanOrEqualTo(20 * SimulatedNodes.MILLI);
+        }
+    }
+
+    @Test
+    void leaderStepsDownIfTheBackgroundFsyncsOfItsFollowersHang() {
+        SimulatedMember leader = scenario.leader();
+        var followers = scenario.followers();
+        scenario.advance(1);
+        followers.forEach(follower -> follower.disk.fsyncLatency(() -> STALL_NANOS));
+        for (int i = 0; i < 5; i++) { // calls in progress keep the fsyncs in the background
+            followers.forEach(follower -> scenario.send(follower, 8, 60));
+            scenario.step();
+        }
+        scenario.within(4, () -> !leader.leads());
     }
 
     /**

@@ -206,6 +206,8 @@ public final class ClientSession {
         final List<Submission> submissions;
         /** The heap bytes that the batch uses. */
         final long heap;
+        /** The commands with messages; 0 for a large batch, which gains little from sharing an fsync. */
+        final int sends;
         /** When it was first sent to the current leader. */
         long sentAt;
 
@@ -214,10 +216,14 @@ public final class ClientSession {
             this.message = message;
             this.submissions = submissions;
             long sum = 0;
+            int stores = 0;
             for (Submission call : submissions) {
                 sum += call.heap;
+                stores += call.stores ? 1 : 0;
             }
             this.heap = sum;
+            boolean large = message.batch().length > MAX_BATCH_BYTES / 2 || stores > MAX_BATCH_COMMANDS / 2;
+            this.sends = large ? 0 : stores;
         }
     }
 
@@ -229,6 +235,7 @@ public final class ClientSession {
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
     private final BatchLinger linger = new BatchLinger();
+    private final GroupCommitDelay groupCommit = new GroupCommitDelay();
     /** The time of the last response or resend. */
     private long lastActivityAt;
 
@@ -271,6 +278,9 @@ public final class ClientSession {
         }
         call.gate = gate;
         call.enqueue();
+        if (call.stores) {
+            groupCommit.onSend(call.since);
+        }
         waiting.add(call); // even if it has already failed: then it never starts
     }
 
@@ -287,9 +297,13 @@ public final class ClientSession {
             }
             batch.sentAt = now;
             linger.onSent(now);
+            groupCommit.onSent(sendsInFlight(), now);
             inFlight.add(batch);
             heap.add(batch.heap);
             host.forward(batch.message);
+        }
+        if (!waiting.isEmpty() && groupCommit.nanos(sendsInFlight(), now) > 0) {
+            groupCommit.onHeld();
         }
     }
 
@@ -301,14 +315,18 @@ public final class ClientSession {
         if (waiting.isEmpty() || inFlight.size() == WINDOW || !canSend() || isHeld(waiting.element())) {
             return Long.MAX_VALUE;
         }
-        return linger.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
+        long delay = groupCommit.nanos(sendsInFlight(), now);
+        return delay > 0 ? delay : linger.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
     }
 
     /** Returns how many more commands would end the wait of {@link #lingerNanos}; 1 if there is no such wait. */
     public int awaitedCommands(long now) {
         long nanos = lingerNanos(now);
-        return nanos == 0 || nanos == Long.MAX_VALUE
-                ? 1
+        if (nanos == 0 || nanos == Long.MAX_VALUE) {
+            return 1;
+        }
+        return groupCommit.nanos(sendsInFlight(), now) > 0
+                ? groupCommit.awaitedCommands(sendsInFlight())
                 : linger.targetSize(inFlight.size(), commandsInFlight()) - waiting.size();
     }
 
@@ -332,6 +350,14 @@ public final class ClientSession {
             commands += batch.submissions.size();
         }
         return commands;
+    }
+
+    private int sendsInFlight() {
+        int sends = 0;
+        for (Batch batch : inFlight) {
+            sends += batch.sends;
+        }
+        return sends;
     }
 
     private @Nullable Batch pack(long now) {
@@ -521,7 +547,9 @@ public final class ClientSession {
                 failAsUnknown(batch.submissions, "its result was not retained");
             } else {
                 lastCompletedSentAt = batch.sentAt;
-                host.recordCommit(batch.submissions.get(0).since);
+                long respondedAt = host.nanoTime();
+                host.recordCommit(batch.submissions.get(0).since, respondedAt);
+                groupCommit.onResponse(batch.sends, host.fsyncNanos(), respondedAt);
                 Executor executor = isCheapToComplete(results) ? Runnable::run : completions;
                 executor.execute(() -> complete(batch.submissions, results));
             }

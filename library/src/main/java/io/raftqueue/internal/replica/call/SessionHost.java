@@ -33,8 +33,14 @@ public interface SessionHost {
     /** The monotonic clock at the Raft thread's latest sample. */
     long now();
 
+    /** The monotonic clock at this moment, which is later than {@link #now} by any fsync of the Raft thread. */
+    long nanoTime();
+
+    /** How long an fsync of this member's log takes at present. */
+    long fsyncNanos();
+
     /** Records the commit latency of a batch whose first command was submitted at that time. */
-    void recordCommit(long submittedAt);
+    void recordCommit(long submittedAt, long now);
 
     /** Describes the state of this node, for error messages. */
     String describeNode();

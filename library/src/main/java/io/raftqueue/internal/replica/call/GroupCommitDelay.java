@@ -1,0 +1,98 @@
+package io.raftqueue.internal.replica.call;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Holds the next batch on a slow disk until the senders that were just answered have sent again, so that one fsync carries
+ * them all. Otherwise they split into two groups that take turns, and every send waits for two fsyncs.
+ *
+ * <p>Missing an fsync costs a sender the time of one, so that is also the longest useful wait. Senders that arrive
+ * independently of the responses only lose by it. A wait that times out therefore suspends waiting, with exponential backoff.
+ *
+ * <p>Times are in nanoseconds. Owned by the Raft thread.
+ */
+final class GroupCommitDelay {
+    /** With a faster disk the processor is the limit, and two groups keep it busier than one. */
+    private static final long MIN_FSYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+    private static final long MAX_FSYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** In fsyncs. Independent senders are then delayed in less than one batch of a hundred. */
+    private static final int MAX_BACKOFF = 256;
+
+    /** The sends that were answered since the last batch. 0 while no batch would be held. */
+    private int answered;
+
+    /** How many of those have not been followed by a new send. */
+    private int missing;
+
+    private long firstResponseAt;
+    private long lastResponseAt;
+    private long fsyncNanos;
+
+    /** Whether a batch has been held since the first response. */
+    private boolean held;
+
+    private int backoff;
+    private long suspendedAt;
+    private long suspendedNanos;
+
+    /**
+     * @param sends the commands with messages in the batch that was answered
+     * @param fsync how long an fsync takes at present
+     */
+    void onResponse(int sends, long fsync, long now) {
+        if (sends == 0 || fsync < MIN_FSYNC_NANOS || (suspendedNanos > 0 && now - suspendedAt < suspendedNanos)) {
+            return;
+        }
+        if (answered == 0 || (!held && now - lastResponseAt > fsyncNanos)) {
+            answered = 0;
+            missing = 0;
+            firstResponseAt = now;
+        }
+        answered += sends;
+        missing += sends;
+        lastResponseAt = now;
+        fsyncNanos = Math.min(fsync, MAX_FSYNC_NANOS);
+    }
+
+    /** A send that was submitted before the response only waited for the Raft thread, and is from another sender. */
+    void onSend(long submittedAt) {
+        if (missing > 0 && submittedAt - firstResponseAt >= 0) {
+            missing--;
+        }
+    }
+
+    /** Returns how long the next batch is held, or 0. */
+    long nanos(int sendsInFlight, long now) {
+        if (answered == 0 || answered + sendsInFlight < 2 || missing + sendsInFlight == 0) {
+            return 0;
+        }
+        // The response to the other group is due one fsync after the last response, give or take.
+        long limit = sendsInFlight == 0 ? fsyncNanos : fsyncNanos + fsyncNanos / 2;
+        return Math.max(0, limit - Math.max(0, now - lastResponseAt));
+    }
+
+    /** Returns how many more commands may end the wait of {@link #nanos}. */
+    int awaitedCommands(int sendsInFlight) {
+        return missing + sendsInFlight;
+    }
+
+    void onHeld() {
+        held = true;
+    }
+
+    /** @param sendsInFlight those of earlier batches */
+    void onSent(int sendsInFlight, long now) {
+        if (held && missing + sendsInFlight == 0) {
+            backoff /= 2;
+        } else if (held) {
+            backoff = Math.min(MAX_BACKOFF, Math.max(1, 4 * backoff));
+            suspendedAt = now;
+            suspendedNanos = backoff * fsyncNanos;
+        }
+        held = false;
+        answered = 0;
+        missing = 0;
+    }
+}
