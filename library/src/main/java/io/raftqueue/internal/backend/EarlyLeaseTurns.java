@@ -1,6 +1,7 @@
 package io.raftqueue.internal.backend;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -46,6 +47,17 @@ final class EarlyLeaseTurns {
     @GuardedBy("this")
     private int lastKind;
 
+    /** The call of the last early lease. */
+    @GuardedBy("this")
+    private @Nullable OpenCall<?> lastLease;
+
+    /** How much more that lease can return than the sends before it bring. */
+    @GuardedBy("this")
+    private long spareMessages;
+
+    @GuardedBy("this")
+    private long spareBytes;
+
     EarlyLeaseTurns(ReplicatedQueueStats stats) {
         this.queueUid = stats.uid();
         this.knownAcks = stats.deliveries().acked();
@@ -74,6 +86,30 @@ final class EarlyLeaseTurns {
         earlySends = 0;
         period = Math.min(MAX_PERIOD, 2 * period);
         return true;
+    }
+
+    synchronized void onEarlyLease(OpenCall<?> call, Lease lease, Incoming incoming) {
+        lastLease = call;
+        spareMessages = (long) lease.max() - incoming.messages();
+        spareBytes = (lease.maxBytes() == 0 ? Long.MAX_VALUE : lease.maxBytes()) - incoming.bytes();
+    }
+
+    /** Drops the reference to a call that has a result, and with it that to its consumer. */
+    synchronized void onLeaseDone(OpenCall<?> call) {
+        lastLease = lastLease == call ? null : lastLease;
+    }
+
+    /** Returns whether the last lease will follow these sends too, and has room for their messages. */
+    synchronized boolean tryJoinLastLease(Incoming incoming) {
+        boolean joins = lastLease != null
+                && lastLease.trailsSends
+                && incoming.messages() <= spareMessages
+                && incoming.bytes() <= spareBytes;
+        if (joins) {
+            spareMessages -= incoming.messages();
+            spareBytes -= incoming.bytes();
+        }
+        return joins;
     }
 
     /** Returns the next kind that has a waiter for the queue, or null. */

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * the message reaches its handler after one commit. It is the lease that the consumer would have submitted after that commit, and
  * if it finds nothing, the consumer keeps waiting. All commands of a member pass through here, on the threads that submit them.
  *
- * <p>{@link Incoming} says which queues a send feeds, and {@link EarlyLeaseTurns} whose turn it is. Thread-safe.
+ * <p>{@link Incoming} says which queues a send feeds, and {@link EarlyLeaseTurns} whose turn it is. While a batch is being
+ * collected, {@code TrailingLeases} lets its later sends overtake the lease, so they need none of their own. Thread-safe.
  *
  * @param <C> the type of the backend's calls
  */
@@ -46,10 +47,12 @@ public final class EarlyLeases<C extends OpenCall<?>> {
      * order of fetches is decided under a lock.
      */
     private static final class Group<C> {
+        final Map<String, Incoming> incoming;
         List<C> sends;
         int size;
 
-        Group(List<C> sends) {
+        Group(List<C> sends, Map<String, Incoming> incoming) {
+            this.incoming = incoming;
             this.sends = sends;
             this.size = sends.size();
         }
@@ -91,17 +94,17 @@ public final class EarlyLeases<C extends OpenCall<?>> {
     public void submit(List<C> calls) {
         Group<C> open = collecting.get();
         if (open != null) {
-            calls.forEach(call -> countAcks(commandOf.apply(call).unwrap()));
+            calls.forEach(call -> onCollected(call, open));
             inbox.add(open.release(calls), 0);
             return;
         }
         Group<C> group = null;
         try {
-            Collection<Incoming> incoming = inspect(calls);
+            Map<String, Incoming> incoming = inspect(calls);
             if (!incoming.isEmpty() && backend.hasLeader()) {
-                group = new Group<>(calls);
+                group = new Group<>(calls, incoming);
                 collecting.set(group);
-                assign(incoming, calls.get(calls.size() - 1).caller).forEach(Waiters::leaseEarly);
+                assign(incoming.values(), calls.get(calls.size() - 1).caller).forEach(Waiters::leaseEarly);
             }
         } catch (RuntimeException | Error e) { // the sends go ahead, so their callers must not get an exception
             if (!backend.supervisor().handles(e)) {
@@ -116,7 +119,23 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         }
     }
 
-    private Collection<Incoming> inspect(List<C> calls) {
+    private void onCollected(C call, Group<C> group) {
+        Command command = commandOf.apply(call).unwrap();
+        countAcks(command);
+        Incoming incoming = group.incoming.get(command.queue());
+        if (incoming == null) {
+            return;
+        }
+        // The lease of a client stands between two no-ops of its session.
+        call.trailsSends = command instanceof DeliveryCommand.Lease || command instanceof DeliveryCommand.PassTime;
+        if (command instanceof DeliveryCommand.Lease lease) {
+            EarlyLeaseTurns ofQueue = turnsOf(incoming.stats());
+            ofQueue.onEarlyLease(call, lease, incoming);
+            var unused = call.caller.whenComplete((result, failure) -> ofQueue.onLeaseDone(call));
+        }
+    }
+
+    private Map<String, Incoming> inspect(List<C> calls) {
         Incoming.Collector collector = null;
         for (int i = 0; i < calls.size(); i++) {
             Command command = commandOf.apply(calls.get(i)).unwrap();
@@ -128,7 +147,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
                 collector.add(command);
             }
         }
-        return collector == null ? List.of() : collector.all();
+        return collector == null ? Map.of() : collector.byQueue();
     }
 
     /** Decides the common case without allocating memory. */
@@ -171,7 +190,8 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         Map<Waiters, List<Incoming>> byKind = new LinkedHashMap<>(4);
         for (Incoming each : incoming) {
             EarlyLeaseTurns ofQueue = turnsOf(each.stats());
-            Waiters next = shares && ofQueue.leavesOpen(each.stats(), send) ? null : ofQueue.next(kinds, each.queue());
+            boolean needsLease = !(shares && ofQueue.leavesOpen(each.stats(), send)) && !ofQueue.tryJoinLastLease(each);
+            Waiters next = needsLease ? ofQueue.next(kinds, each.queue()) : null;
             if (next != null) {
                 byKind.computeIfAbsent(next, none -> new ArrayList<>(1)).add(each);
             }

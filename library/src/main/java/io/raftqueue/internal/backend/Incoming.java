@@ -11,7 +11,6 @@ import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.SubscriberStats;
 import io.raftqueue.internal.text.HeaderFilter;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +40,8 @@ public record Incoming(ReplicatedQueueStats stats, int messages, long bytes) {
                 && !Setting.isLowDeliveryLimit(stats.settings().get(Setting.MAX_DELIVERIES));
     }
 
-    static boolean isSend(Command unwrapped) {
+    /** Whether the command adds new messages to queues. */
+    public static boolean isSend(Command unwrapped) {
         return unwrapped instanceof Command.Send
                 || unwrapped instanceof Command.SendAll
                 || (unwrapped instanceof SendingCommand && unwrapped.bodies() > 0);
@@ -123,8 +123,8 @@ public record Incoming(ReplicatedQueueStats stats, int messages, long bytes) {
                     && target.filter.matches(message.headers());
         }
 
-        Collection<Incoming> all() {
-            return byQueue.values();
+        Map<String, Incoming> byQueue() {
+            return byQueue;
         }
     }
 

@@ -47,6 +47,9 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public final long since;
     public final long deadline;
 
+    /** Whether it is part of an early lease that will still follow the sends that are submitted now: see {@link EarlyLeases}. */
+    public volatile boolean trailsSends;
+
     // Confined to the thread that has the call in its queue.
     private transient @Nullable OpenCalls owner;
     private boolean holdsShare;

@@ -29,6 +29,7 @@ import io.raftqueue.internal.queue.BatchResult;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.LinearizableReads;
+import io.raftqueue.internal.replica.call.TrailingLeases;
 import io.raftqueue.internal.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
@@ -75,6 +76,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     final TransferSpace transferSpace;
     final Verification verification;
     final RepairWaits repairWaits;
+    final TrailingLeases trailingLeases;
     final LatencyHistogram commitLatency = new LatencyHistogram();
     final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
@@ -133,6 +135,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.repairs =
                 new Repairs(env, consensus, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);
         this.repairWaits = new RepairWaits(log.damage(), state, session);
+        this.trailingLeases = new TrailingLeases(session::add, membership::formatLevel);
         this.restoreMarker = new RestoreMarker(env, consensus, membership, stalls, wallClock);
         this.rejoin = new RejoinCompletion(env, consensus);
         this.diskSpace = new LeaderDiskSpace(log, consensus, membership, disk, capacity.disk, forwarded);
@@ -288,6 +291,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     @Override
     public void endOfBatch() {
         handleDeferredEvents();
+        trailingLeases.releaseUnlessLingering(session, now);
         session.pump(now);
         reads.pump();
         forwarded.pump();

@@ -153,7 +153,9 @@ public final class ReplicaFacade {
     }
 
     public void submit(Submission call) {
-        core.admission.submit(call, status.view().disks());
+        if (!core.trailingLeases.hold(call)) {
+            core.admission.submit(call, status.view().disks());
+        }
     }
 
     public void readBarrier(OpenCall<Void> call) {
@@ -301,6 +303,7 @@ public final class ReplicaFacade {
     /** Fails the calls that the Raft thread owned. */
     public void failCalls(Supplier<RaftQueueException> notApplied, String reason) {
         core.repairWaits.releaseAll();
+        core.trailingLeases.release();
         core.session.close(notApplied, reason);
         core.reads.close(notApplied);
         core.membership.requests().close(notApplied);

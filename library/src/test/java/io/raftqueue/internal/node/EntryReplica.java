@@ -6,6 +6,7 @@ import io.raftqueue.internal.backend.Waiters;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.TrailingLeases;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,8 @@ public abstract class EntryReplica extends InMemoryReplica {
     private final EarlyLeases<Submission> earlyLeases =
             new EarlyLeases<>(this, () -> this.hasOtherMembers, Submission::command, this::enqueue);
     private final List<Submission> inbox = new ArrayList<>();
+    private final TrailingLeases trailingLeases = new TrailingLeases(inbox::add, this::formatLevel);
+    private boolean lingering;
 
     public boolean hasOtherMembers;
 
@@ -62,9 +65,22 @@ public abstract class EntryReplica extends InMemoryReplica {
         return new Submission(command, new CompletableFuture<>(), late, deadlineNanos, clock().nanoTime());
     }
 
+    /** Puts all that the action submits into one entry, as a batch that waits for more commands does. */
+    public final void linger(Runnable submissions) {
+        lingering = true;
+        submissions.run();
+        lingering = false;
+        enqueue(List.of(), 1);
+    }
+
     private void enqueue(List<Submission> calls, int due) {
-        inbox.addAll(calls);
-        if (due > 0) {
+        for (Submission call : calls) {
+            if (!trailingLeases.hold(call)) {
+                inbox.add(call);
+            }
+        }
+        if (due > 0 && !lingering) {
+            trailingLeases.release();
             List<Submission> entry = List.copyOf(inbox);
             inbox.clear();
             append(entry);

@@ -5,6 +5,7 @@
  * <ul>
  * <li>{@code ClientSession} packs commands into numbered batches, sends them to the leader, and resends them after a
  *     failover. {@code BatchLinger} decides when a batch is sent, and on a slow disk also {@code GroupCommitDelay}.
+ * <li>{@code TrailingLeases} keeps the leases that follow sends at the end of that batch.
  * <li>{@code VersionGate} holds or rejects the next command if a member may be unable to read it.
  * <li>{@code DiskCapacityFallback} handles a batch that does not fit on the leader's disk.
  * <li>{@code LinearizableReads} serves reads, which need no log entry.

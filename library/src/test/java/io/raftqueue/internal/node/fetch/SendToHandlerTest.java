@@ -253,6 +253,37 @@ class SendToHandlerTest {
     }
 
     @Test
+    void oneLeaseServesAllSendsOfItsEntryThatItHasRoomFor() {
+        var first = enter("orders", FetchMode.LEASE, 4);
+        var second = enter("orders", FetchMode.LEASE, 4);
+        var spare = enter("orders", FetchMode.LEASE, 4);
+
+        log.linger(() -> Stream.generate(() -> SEND).limit(6).forEach(this::submit));
+
+        assertThat(uncommittedLeases()).hasSize(2);
+        assertThat(commitsUntil(second)).isEqualTo(1);
+        assertThat(first.join()).hasSize(4);
+        assertThat(second.join()).hasSize(2);
+        submit(SEND);
+        assertThat(commitsUntil(spare)).isEqualTo(1);
+    }
+
+    @Test
+    void onlySendsAndAcksOvertakeAnEarlyLease() {
+        var caller = enter("orders", FetchMode.LEASE, 4);
+
+        log.linger(() -> {
+            submit(SEND);
+            submit(SEND);
+            submit(new Command.Purge("orders"));
+            submit(SEND);
+        });
+
+        assertThat(commitsUntil(caller)).isEqualTo(1);
+        assertThat(caller.join()).extracting(FetchedMessage::id).containsExactly(1L, 2L);
+    }
+
+    @Test
     void callersAndClientsTakeTurns() {
         List<CompletableFuture<?>> callers = new ArrayList<>();
         List<CompletableFuture<?>> clients = new ArrayList<>();
