@@ -113,7 +113,6 @@ public final class PeerPort {
         server = ServerSocketChannel.open().socket(); // its sockets can block again after a read with a timeout
         try {
             server.setReuseAddress(true);
-            server.setSoTimeout(CHECK_MS);
             server.bind(at, MAX_INBOUND);
         } catch (IOException | RuntimeException e) {
             server.close();
@@ -131,6 +130,7 @@ public final class PeerPort {
             try {
                 inbound.forEach(InboundConnection::sendKeepAliveIfBusy);
                 closeIdle(System.nanoTime());
+                server.setSoTimeout(inbound.isEmpty() ? 0 : CHECK_MS); // only this thread adds connections
                 admit(server.accept());
             } catch (SocketTimeoutException timeout) {
                 // check the connections again

@@ -19,6 +19,15 @@ public interface BatchProcessor {
         return 0;
     }
 
+    /**
+     * Called after a sample, when a sleep has ended without tasks.
+     *
+     * @return how long after that sample to wake again, without running a batch now; 0 if a batch is needed
+     */
+    default long prolongSleep() {
+        return 0;
+    }
+
     /** How many more commands it takes to start a batch before {@link #idleNanos} have passed; at least 1. */
     default int awaitedCommands() {
         return 1;

@@ -110,6 +110,10 @@ final class Capacity {
         }
     }
 
+    boolean hasShortage() {
+        return !shortages.isEmpty();
+    }
+
     ReplicaView.Usage view() {
         return new ReplicaView.Usage(
                 heap.used(),

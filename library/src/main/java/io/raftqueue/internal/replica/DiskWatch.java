@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the free disk space and checks that the log's files still exist, twice a second and off the Raft thread. Any
- * thread may read the result.
+ * Measures the free disk space and checks that the log's files still exist, off the Raft thread, twice a second
+ * if there are ticks. Any thread may read the result.
  */
 final class DiskWatch {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

@@ -499,11 +499,33 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     /** An idle member sleeps until its next deadline. The periodic checks in {@link #tick} run whenever it wakes. */
     @Override
     public long sleepNanos() {
+        return nanosWithoutTicks(pace.maxSleepNanos);
+    }
+
+    /** Returns how long this member needs no tick, up to {@code limit}, unless a task arrives. */
+    private long nanosWithoutTicks(long limit) {
         if (pace.wasActiveRecently(now) || hasWorkInProgress()) {
             return 0;
         }
-        long nanos = Math.min(pace.maxSleepNanos, Math.min(consensus.sleepNanos(now), verification.sleepNanos(now)));
+        long nanos = Math.min(limit, Math.min(consensus.sleepNanos(now), verification.sleepNanos(now)));
         return maintenance.isDueWithin(nanos) ? 0 : nanos;
+    }
+
+    /** Between its rounds of housekeeping, an idle member without peers wakes only to watch the clocks. */
+    @Override
+    public long prolongSleep() {
+        long nanos = clockSteps.isPending() ? 0 : pace.prolongSleep(now, this::nanosWithoutBatches);
+        if (nanos > 0) {
+            wallClock.tick(now);
+            env.events().stillIdle(now);
+        }
+        return nanos;
+    }
+
+    private long nanosWithoutBatches(long limit) {
+        Configuration members = consensus.configuration();
+        boolean alone = members != null && members.members().size() == 1;
+        return alone && !capacity.hasShortage() ? nanosWithoutTicks(limit) : 0;
     }
 
     private boolean hasWorkInProgress() {

@@ -26,6 +26,9 @@ public interface ReplicaEvents {
     /** Called at the end of {@link ReplicaCore#endOfBatch}. */
     default void batchEnded(long now) {}
 
+    /** Called instead of {@link #batchEnded} when the Raft thread has woken up, and nothing has changed. */
+    default void stillIdle(long now) {}
+
     /** Called on any thread after a call was added, which needs ticks of {@link ReplicaCore#calls} until it is done. */
     default void callOpened() {}
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
@@ -159,6 +160,11 @@ class IdleNodeTest {
         start(1, 1);
 
         assertWakeUpsPerSecond(4, 3);
+        for (int i = 0; i < 10; i++) {
+            run(Duration.ofMillis(240));
+            assertThat(nodes.get(0).status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()))
+                    .isLessThanOrEqualTo(250);
+        }
     }
 
     @Test

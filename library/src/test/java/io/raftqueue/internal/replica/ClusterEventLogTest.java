@@ -149,7 +149,7 @@ class ClusterEventLogTest {
                 address -> connectionProblem,
                 status -> {},
                 Clock.SYSTEM);
-        failingOnce.start();
+        failingOnce.start(() -> false);
         try {
             await().until(() -> checks.get() > 1);
         } finally {

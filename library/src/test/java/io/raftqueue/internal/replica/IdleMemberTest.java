@@ -40,6 +40,10 @@ class IdleMemberTest {
     private SimulatedMember startIdle(int voters, ConsensusOptions options) {
         var nodes = new SimulatedNodes(1);
         nodes.options = options;
+        return startIdle(nodes, voters);
+    }
+
+    private SimulatedMember startIdle(SimulatedNodes nodes, int voters) {
         nodes.bootstrap(voters);
         scenario = new NodeScenario(nodes);
         scenario.within(60, () -> scenario.leaderOrNull() != null);
@@ -81,15 +85,17 @@ class IdleMemberTest {
 
     @ParameterizedTest
     @CsvSource({"200, 20", "1000, 4", "10000, 4"})
-    void soleMemberSleepsWithoutStallingOrLosingTime(long electionMillis, long ticksPerSecond) {
+    void soleMemberSleepsWithoutStallingOrLosingTime(long electionMillis, long wakeUpsPerSecond) {
         SimulatedMember node = startIdle(1, ConsensusOptions.of(Duration.ofMillis(electionMillis)));
-        long ticks = node.ticks;
+        node.ticks = 0;
+        node.wakeUps = 0;
         long behind = node.core.now() / SimulatedNodes.MILLI - node.core.consensus.clusterTime();
         node.afterBatch = now -> assertThat(node.core.stalls.recentlyStalled()).isFalse();
 
-        scenario.advance(5);
+        scenario.advance(6);
 
-        assertThat(node.ticks - ticks).isEqualTo(5 * ticksPerSecond);
+        assertThat(node.wakeUps).isEqualTo(6 * wakeUpsPerSecond);
+        assertThat(node.ticks).isEqualTo(3);
         assertThat(node.core.now() / SimulatedNodes.MILLI - node.core.consensus.clusterTime())
                 .isEqualTo(behind);
     }
@@ -148,6 +154,16 @@ class IdleMemberTest {
     }
 
     @Test
+    void soleMemberNoticesThatItsDiskIsNearlyFull() {
+        var nodes = new SimulatedNodes(1);
+        nodes.logOptions = nodes.logOptions.withWatermark(1 << 20, 0.1);
+        SimulatedMember node = startIdle(nodes, 1);
+        node.disk.capacity(node.disk.totalBytes() - node.disk.usableBytes());
+
+        assertThat(millisUntil(() -> node.core.disk.stats().belowWatermark())).isLessThanOrEqualTo(2_000);
+    }
+
+    @Test
     void followerCampaignsAtItsElectionTimeout() {
         ConsensusOptions usual = ConsensusOptions.defaults();
         SimulatedMember leader = startIdle(
@@ -201,13 +217,13 @@ class IdleMemberTest {
     @Test
     void stallThatBeginsWithASleepStopsLeaseTime() {
         SimulatedMember node = startIdle(1);
-        long ticks = node.ticks;
-        scenario.within(1, () -> node.ticks > ticks);
+        long wakeUps = node.wakeUps;
+        scenario.within(1, () -> node.wakeUps > wakeUps);
         long time = node.core.consensus.clusterTime();
 
         scenario.nodes.advance(2_010);
 
-        assertThat(node.ticks).isEqualTo(ticks + 2);
+        assertThat(node.wakeUps).isEqualTo(wakeUps + 2);
         assertThat(node.core.consensus.clusterTime()).isEqualTo(time);
     }
 }

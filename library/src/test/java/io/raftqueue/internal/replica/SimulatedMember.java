@@ -120,7 +120,12 @@ final class SimulatedMember extends NoOpEvents {
     /** How often the core has ticked. */
     long ticks;
 
+    /** How often a sleep has ended by itself. */
+    long wakeUps;
+
     private long tickedAt;
+    private long batchAt;
+    private long prolongedNanos;
     private boolean tickNeeded;
     private long clock;
     private long clockAt;
@@ -393,7 +398,7 @@ final class SimulatedMember extends NoOpEvents {
 
     void tick() {
         core.calls.tick(now(), this::describeNode);
-        if (nodes.membersSleep && isAsleep()) {
+        if (nodes.membersSleep && sleepsOn()) {
             return;
         }
         step(BatchStep.TICK, core::tick);
@@ -406,11 +411,17 @@ final class SimulatedMember extends NoOpEvents {
     }
 
     /** The Raft thread ticks after a local task, in a batch that is 10 ms later than the last tick, and after its sleep. */
-    private boolean isAsleep() {
-        return !tickNeeded
-                && raftTasks.isEmpty()
-                && core.now() - tickedAt < 10 * SimulatedNodes.MILLI
-                && now() - core.now() < core.sleepNanos();
+    private boolean sleepsOn() {
+        if (tickNeeded || !raftTasks.isEmpty() || batchAt - tickedAt >= 10 * SimulatedNodes.MILLI) {
+            return false;
+        }
+        if (now() - core.now() < (prolongedNanos > 0 ? prolongedNanos : core.sleepNanos())) {
+            return true;
+        }
+        wakeUps++;
+        boolean slept = now() - core.now() > 10 * SimulatedNodes.MILLI && !dirty;
+        prolongedNanos = slept && core.sampleClocks().stall() == ClockSample.Stall.NONE ? core.prolongSleep() : 0;
+        return prolongedNanos > 0;
     }
 
     boolean hasDiskWork() {
@@ -457,6 +468,8 @@ final class SimulatedMember extends NoOpEvents {
 
     @Override
     public void batchEnded(long now) {
+        batchAt = now;
+        prolongedNanos = 0;
         afterBatch.accept(now);
     }
 

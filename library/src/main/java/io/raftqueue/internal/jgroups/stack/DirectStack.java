@@ -89,6 +89,7 @@ public final class DirectStack implements NodeStack {
     private final class Bottom extends TP {
         Bottom() {
             thread_pool.setMinThreads(0);
+            setTimeServiceInterval(0); // it would wake a thread to cache a time that no protocol here reads
             setBundlerType("no-bundler");
             setThreadFactory(new DefaultThreadFactory("raftqueue-jgroups", true)); // daemon threads
         }

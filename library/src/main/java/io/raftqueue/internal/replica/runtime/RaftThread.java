@@ -261,8 +261,11 @@ final class RaftThread {
             int awaited = 1;
             while (!stopping) {
                 work = take(core, next, awaited).iterator();
-                if (work.hasNext()) {
-                    sampleClocks(core);
+                long now = sampleClocks(core);
+                long sleepNanos = work.hasNext() || tickNeeded || stalledSinceTick ? 0 : core.prolongSleep();
+                if (sleepNanos > 0) {
+                    next = now + sleepNanos;
+                    continue;
                 }
                 while (work.hasNext()) {
                     work.next().task().run();

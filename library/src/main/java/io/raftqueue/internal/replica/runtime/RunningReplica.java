@@ -50,6 +50,7 @@ import io.raftqueue.internal.replica.status.DropMonitor;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.replica.status.QueueStatsTable;
+import io.raftqueue.internal.replica.status.ReplicaView;
 import io.raftqueue.internal.replica.status.ShortageMonitor;
 import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.HostPort;
@@ -116,6 +117,9 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     /** Confined to the thread of the event log. */
     private long monitoredVersion;
 
+    /** Confined to the thread of the event log. */
+    private @Nullable ReplicaView monitoredView;
+
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
@@ -143,7 +147,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         awaitFirstStatus();
         this.eventLog =
                 new ClusterEventLog(id(), published::status, stack::connectionProblem, this::runMonitors, clock);
-        eventLog.start();
+        eventLog.start(this::isStatusUnchanged);
         supervisor.onRecovery(this::recover);
         supervisor.start();
     }
@@ -175,6 +179,12 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public Supervisor supervisor() {
         return supervisor;
+    }
+
+    private boolean isStatusUnchanged() {
+        ReplicaView previous = monitoredView;
+        monitoredView = published.view();
+        return published.isCurrent(previous, clock.nanoTime());
     }
 
     private void runMonitors(NodeStatus status) {
@@ -236,6 +246,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         if (disk != null) {
             notifyListeners(l -> l.diskTrouble(disk));
         }
+    }
+
+    @Override
+    public void stillIdle(long now) {
+        published.confirm(now);
     }
 
     @Override

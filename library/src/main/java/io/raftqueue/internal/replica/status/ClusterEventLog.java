@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -31,6 +32,7 @@ public final class ClusterEventLog implements AutoCloseable {
     private static final long CHECK_INTERVAL_MILLIS = 500;
     private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(4);
 
+    private final String nodeId;
     private final Supplier<NodeStatus> node;
     private final Consumer<NodeStatus> monitors;
     private final Function<String, @Nullable String> connectionProblem;
@@ -67,6 +69,7 @@ public final class ClusterEventLog implements AutoCloseable {
             Function<String, @Nullable String> connectionProblem,
             Consumer<NodeStatus> monitors,
             Clock clock) {
+        this.nodeId = id;
         this.node = node;
         this.monitors = monitors;
         this.connectionProblem = connectionProblem;
@@ -74,9 +77,20 @@ public final class ClusterEventLog implements AutoCloseable {
         this.timer = clock.newScheduler(DaemonThreads.named("raftqueue-watch-" + id));
     }
 
-    public void start() {
+    /**
+     * Starts the periodic checks. They skip a status that is unchanged, because building it is much of an idle node's work.
+     *
+     * @param unchanged whether the status is the same as at the previous call
+     */
+    public void start(BooleanSupplier unchanged) {
         var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(() -> check(clock.nanoTime())),
+                DaemonThreads.repeatable(() -> {
+                    if (unchanged.getAsBoolean()) {
+                        checkPause(nodeId, clock.nanoTime());
+                    } else {
+                        check(clock.nanoTime());
+                    }
+                }),
                 CHECK_INTERVAL_MILLIS,
                 CHECK_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The status of a node, which any thread may read without waiting for the Raft thread. That thread updates it ten times
- * a second, four times while it is idle, and on every change of role.
+ * a second, less often while it is idle, and on every change of role.
  */
 public final class PublishedStatus {
     private static final long PUBLISH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -30,7 +30,8 @@ public final class PublishedStatus {
     private final NodeMetrics metrics;
     private final StateHashes hashes;
     private volatile boolean published;
-    private volatile long publishedAt;
+    private long publishedAt;
+    private volatile long confirmedAt;
 
     public PublishedStatus(StatusSource source) {
         this.source = source;
@@ -47,9 +48,21 @@ public final class PublishedStatus {
             return;
         }
         publishedAt = now;
+        confirmedAt = now;
         published = true;
         hashes.tick(now);
         view = source.view(now);
+    }
+
+    /** Records that the view is still current. Called on the Raft thread. */
+    public void confirm(long now) {
+        confirmedAt = now;
+    }
+
+    /** Whether this is the latest view, and the Raft thread has published or confirmed it within the last second. */
+    @SuppressWarnings("ReferenceEquality") // each publication counts, so that the monitors' timers run
+    public boolean isCurrent(@Nullable ReplicaView known, long now) {
+        return view == known && ageMillis(now) < 1_000;
     }
 
     /** Returns the view that the Raft thread last published. */
@@ -68,7 +81,7 @@ public final class PublishedStatus {
 
     /** Returns the age of the view. It grows while the Raft thread is blocked, usually on the disk. */
     private long ageMillis(long now) {
-        return published ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - publishedAt)) : 0;
+        return published ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - confirmedAt)) : 0;
     }
 
     /** The message of an exception about a file is often only the name of that file. */
