@@ -44,6 +44,12 @@ final class LogCleaner {
     private long pauseNanos = IDLE_NANOS;
     private boolean running;
 
+    /** The inputs of the last search that found nothing. A search visits every queue, so an idle leader does not repeat it. */
+    private long searchedIndex = -1;
+
+    private long searchedLimit;
+    private long searchedGain;
+
     LogCleaner(SegmentedLog log, CurrentState state, DiskWatch disk, RewriteBudget budget, OwnCommand rewriting) {
         this.log = log;
         this.state = state;
@@ -75,9 +81,17 @@ final class LogCleaner {
         long available = budget.available();
         long minGain = available > 0 ? 1 : budget.gainOfCheapRewrite();
         long maxBytes = available > 0 ? Math.min(available, MAX_REWRITE_BYTES) : MAX_REWRITE_BYTES;
+        long index = state.get().appliedIndex();
+        if (index == searchedIndex && limit == searchedLimit && minGain == searchedGain) {
+            return;
+        }
         List<PinningBodies> old = state.get()
                 .findPinningBodies(Math.min(limit, log.options().segmentBytes()), minGain, MAX_REWRITE_MESSAGES);
-        if (!old.isEmpty()) {
+        if (old.isEmpty()) {
+            searchedIndex = index;
+            searchedLimit = limit;
+            searchedGain = minGain;
+        } else {
             running = true;
             rewriting.prepareAndSubmitAll(() -> read(old, maxBytes));
         }
