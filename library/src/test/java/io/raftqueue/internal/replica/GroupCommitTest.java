@@ -43,6 +43,7 @@ class GroupCommitTest {
         private final List<Forward> unsynced = new ArrayList<>();
         private final ReplicaCore core = new IsolatedCore().start(new Begin.Join("app1:3001"));
         private final ClientSession session;
+        private long network = NETWORK;
         private boolean syncing;
         private long scheduled;
         private long now = 1;
@@ -123,7 +124,7 @@ class GroupCommitTest {
             for (Forward batch : unsynced) {
                 int commands = CommandCodec.decode(batch.batch()).commands().size();
                 List<Result> results = Collections.nCopies(commands, new Result.Sent(1, 1));
-                after(FSYNC + NETWORK, () -> session.onApplied(batch.serial(), results));
+                after(FSYNC + network, () -> session.onApplied(batch.serial(), results));
                 sends += commands;
             }
             unsynced.clear();
@@ -168,6 +169,22 @@ class GroupCommitTest {
 
         assertThat(holding.latency(50)).isLessThanOrEqualTo(plain.latency(50) + FSYNC / 10);
         assertThat(holding.latency(95)).isLessThanOrEqualTo(plain.latency(95) + FSYNC / 10);
+    }
+
+    /** With many batches in flight, one response follows the other within an fsync. */
+    @Test
+    void longLinkDoesNotProlongTheWait() {
+        var node = new Node(FSYNC);
+        node.network = 6 * FSYNC;
+        for (int i = 0; i < 200; i++) {
+            node.after(i * FSYNC, () -> node.send(() -> {}));
+        }
+
+        node.run(220 * FSYNC);
+
+        long held = 2 * FSYNC;
+        assertThat(node.latencies).hasSize(200);
+        assertThat(Collections.max(node.latencies)).isLessThanOrEqualTo(held + 2 * FSYNC + node.network);
     }
 
     private static Node withRandomArrivals(Node node, int perSecond) {

@@ -70,7 +70,9 @@ final class GroupCommitDelay {
         }
         // The response to the other group is due one fsync after the last response, give or take.
         long limit = sendsInFlight == 0 ? fsyncNanos : fsyncNanos + fsyncNanos / 2;
-        return Math.max(0, limit - Math.max(0, now - lastResponseAt));
+        long remaining = limit - Math.max(0, now - lastResponseAt);
+        // On a long link many batches are in flight, and each of their responses would prolong the wait.
+        return Math.max(0, Math.min(remaining, 2 * fsyncNanos - Math.max(0, now - firstResponseAt)));
     }
 
     /** Returns how many more commands may end the wait of {@link #nanos}. */
