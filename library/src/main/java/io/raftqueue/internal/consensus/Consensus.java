@@ -135,7 +135,7 @@ public final class Consensus {
         server.inbox.receive(envelope);
     }
 
-    /** Called when {@link RaftStorage#durableIndex()} has increased. */
+    /** Called when {@link RaftStorage#durableIndex()} may have increased. */
     public void durableAdvanced(long now) {
         server.now = now;
         server.followerLog.durableAdvanced();

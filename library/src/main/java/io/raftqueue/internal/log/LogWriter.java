@@ -207,7 +207,12 @@ final class LogWriter {
      * @throws NoSpaceException if entries are still waiting for disk space; they stay buffered
      */
     void sync() {
-        if (!trySync()) {
+        syncUpTo(Long.MAX_VALUE);
+    }
+
+    /** Like {@link #sync()}, unless this entry is durable, or a running fsync makes it so. */
+    void syncUpTo(long index) {
+        if (!trySync(index)) {
             throw new NoSpaceException(
                     "not enough disk space in " + parts.disk.path() + " for entries " + (durable + 1) + " to "
                             + written,
@@ -216,14 +221,20 @@ final class LogWriter {
     }
 
     private boolean trySync() {
+        return trySync(Long.MAX_VALUE);
+    }
+
+    private boolean trySync(long index) {
         parts.gate.check();
-        if (durable >= written) {
+        if (durable >= Math.min(written, index)) {
             return true;
         }
         files.lock();
         try {
-            parts.preallocation.load.onSync(unsyncedBytes.getAndSet(0));
-            forceAll();
+            if (durable < index) {
+                parts.preallocation.load.onSync(unsyncedBytes.getAndSet(0));
+                forceAll();
+            }
             return true;
         } catch (DiskFullException full) {
             return false;

@@ -283,6 +283,11 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         writer.sync();
     }
 
+    /** Like {@link #sync()}, but only waits for a running fsync if that makes this entry durable. */
+    public void syncUpTo(long index) {
+        writer.syncUpTo(index);
+    }
+
     /** Returns the entry, or null if it is not stored. Entries before the first index may still be stored. */
     public @Nullable Entry entry(long index) {
         try {

@@ -25,6 +25,9 @@ final class LogSync {
     private final LongSupplier sampledTime;
     private volatile boolean inFlight;
     private long startedAt;
+    /** The last entry that was appended before the running fsync. */
+    private long runningUpTo;
+
     private volatile boolean awaited;
     /** When fsync last failed for lack of space, or 0. It is retried after a pause. */
     private volatile long noSpaceAt;
@@ -47,13 +50,16 @@ final class LogSync {
     void pump(boolean inBackground) {
         if (inFlight && consensus.role() != RaftRole.LEADER && isOverdue()) {
             // A follower with a hung disk must fall silent, so that a leader who cannot commit without it steps down.
-            trySync();
+            // It waits only for the running fsync: two in a row may outlast the leader's quorum timeout.
+            trySync(runningUpTo);
+            return;
         }
         if (inFlight || log.durableIndex() >= log.lastIndex() || isBackingOff()) {
             return;
         }
         if (inBackground) {
             startedAt = sampledTime.getAsLong();
+            runningUpTo = log.lastIndex();
             inFlight = true;
             env.fsyncs().execute(() -> {
                 fsync();
@@ -64,7 +70,6 @@ final class LogSync {
             });
         } else {
             fsync();
-            onDurable();
         }
     }
 
@@ -99,7 +104,7 @@ final class LogSync {
     private void fsync() {
         long start = env.nanoTime().getAsLong();
         latency.begin(start);
-        trySync();
+        trySync(Long.MAX_VALUE);
         long end = env.nanoTime().getAsLong();
         latency.end(end);
         typicalNanos = Math.min(lastNanos, end - start);
@@ -107,9 +112,9 @@ final class LogSync {
     }
 
     /** Any failure except a full disk is fatal for the log, and so for the node. */
-    private void trySync() {
+    private void trySync(long index) {
         try {
-            log.sync();
+            log.syncUpTo(index);
             noSpaceAt = 0;
         } catch (NoSpaceException full) {
             noSpaceAt = env.nanoTime().getAsLong() | 1;

@@ -299,6 +299,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         boolean othersSuffice = canCommitWithoutSelf();
         sync.pump(consensus.role() == RaftRole.LEADER ? othersSuffice : !session.idle());
         long durable = log.durableIndex();
+        consensus.durableAdvanced(now); // whichever thread has called fsync: the one that writes a snapshot may too
         consensus.flush(now, forwarded.lastRemoteIndex());
         sync.setAwaited(!othersSuffice || consensus.commitAwaitsLocalSync(), durable);
         transfers.endOfBatch(now);

@@ -27,6 +27,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** A single-threaded member with its own simulated disk and no peers. The test supplies all incoming messages. */
@@ -48,6 +49,9 @@ public final class IsolatedCore {
     int formatLevel = CommandCodec.LEVEL;
 
     int segmentBytes = 4096;
+
+    /** Runs the fsyncs that the Raft thread leaves to another thread. */
+    Executor fsyncs = Runnable::run;
 
     /** The value of that option; 0 for none. */
     int voters;
@@ -108,7 +112,7 @@ public final class IsolatedCore {
                 },
                 Runnable::run,
                 diskWork::add,
-                Runnable::run,
+                fsyncs,
                 Runnable::run,
                 raftTasks::add,
                 raftTasks::add,
