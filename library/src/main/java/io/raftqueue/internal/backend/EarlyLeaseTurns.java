@@ -3,6 +3,7 @@ package io.raftqueue.internal.backend;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -10,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides who gets the early lease behind a send to one queue. The kinds of {@link Waiters} on this member take turns.
  *
- * <p>Other members never see a message that is leased early, and their idle workers write nothing that would reveal them. So
- * one send in {@link #period} gets no early lease, and all members compete for it. The period is short while other members
- * acknowledge messages of the queue, and doubles while they do not. Thread-safe.
+ * <p>Other members never see a message that is leased early, and their idle consumers write nothing that would reveal them. So
+ * one round in {@link #period} gets no early lease, and all members compete for its messages. A round lasts from a send until that
+ * send is applied. The period is short while other members remove messages from the queue, by acks or takes, and doubles while they
+ * do not. Thread-safe.
  */
 final class EarlyLeaseTurns {
     /** Most messages, and so the median, still take one commit. */
@@ -23,26 +25,30 @@ final class EarlyLeaseTurns {
     /** Without workers on other members, the 99th percentile is one commit. */
     static final int MAX_PERIOD = 256;
 
-    final long queueUid;
+    private record PendingSend(Future<?> result, long bytes) {}
 
     @GuardedBy("this")
     private int period = FIRST_PERIOD;
 
-    /** The first send of the last open round. The round lasts until it is applied, or a later lease would take its message. */
+    /** The first send of the current round. */
     @GuardedBy("this")
-    private @Nullable Future<?> opening;
+    private @Nullable Future<?> roundStart;
 
-    /** The number of sends in that round. */
+    /** The number of rounds since the last open one, which is 0 during an open round. */
     @GuardedBy("this")
-    private long openSends = 1;
+    private int earlyRounds;
 
-    /** The number of sends since that round. */
+    /** The removals that were last seen or that this member accounts for, including its {@link #pendingRemovals}. */
     @GuardedBy("this")
-    private long earlySends;
+    private long knownRemovals;
 
-    /** The queue's count of acks when it was last seen, or more, if this member has submitted acks since. */
+    /** How many messages this member's acks and takes without a result may remove. */
     @GuardedBy("this")
-    private long knownAcks;
+    private long pendingRemovals;
+
+    /** The sends that may not be applied yet and are larger than all later ones, oldest first. */
+    @GuardedBy("this")
+    private final ArrayDeque<PendingSend> largestSends = new ArrayDeque<>(2);
 
     @GuardedBy("this")
     private int lastKind;
@@ -59,33 +65,53 @@ final class EarlyLeaseTurns {
     private long spareBytes;
 
     EarlyLeaseTurns(ReplicatedQueueStats stats) {
-        this.queueUid = stats.uid();
-        this.knownAcks = stats.deliveries().acked();
+        this.knownRemovals = removals(stats);
     }
 
-    synchronized void onOwnAcks(int messages) {
-        knownAcks += messages;
+    private static long removals(ReplicatedQueueStats stats) {
+        return stats.deliveries().acked() + stats.taken();
+    }
+
+    synchronized void onRemovalSubmitted(int messages) {
+        pendingRemovals += messages;
+        knownRemovals += messages;
+    }
+
+    /** Forgets what an ack or take of this member has not removed, which would hide as many removals by other members. */
+    synchronized void onRemovalDone(int messages, ReplicatedQueueStats stats) {
+        pendingRemovals -= messages;
+        knownRemovals = Math.min(knownRemovals, removals(stats) + pendingRemovals);
     }
 
     /** Returns whether all members compete for the messages of this send. */
     synchronized boolean leavesOpen(ReplicatedQueueStats stats, Future<?> send) {
-        if (stats.deliveries().acked() > knownAcks) {
-            knownAcks = stats.deliveries().acked();
+        if (removals(stats) > knownRemovals) {
+            knownRemovals = removals(stats);
             period = MIN_PERIOD;
         }
-        if (opening != null && !opening.isDone()) {
-            openSends++;
-            return true;
+        if (roundStart == null || roundStart.isDone()) {
+            roundStart = send;
+            if (++earlyRounds >= period) {
+                earlyRounds = 0;
+                period = Math.min(MAX_PERIOD, 2 * period);
+            }
         }
-        opening = null;
-        if (++earlySends <= (period - 1) * openSends) {
-            return false;
+        return earlyRounds == 0;
+    }
+
+    /**
+     * Records a send, and returns what its lease must reserve memory for. If an earlier send got no lease, this lease returns
+     * that message instead, whose size the queue's stats do not show yet.
+     */
+    synchronized Incoming onSend(Incoming incoming, Future<?> send) {
+        while (!largestSends.isEmpty() && largestSends.getFirst().result.isDone()) {
+            largestSends.removeFirst();
         }
-        opening = send;
-        openSends = 1;
-        earlySends = 0;
-        period = Math.min(MAX_PERIOD, 2 * period);
-        return true;
+        while (!largestSends.isEmpty() && largestSends.getLast().bytes <= incoming.bytes()) {
+            largestSends.removeLast();
+        }
+        largestSends.addLast(new PendingSend(send, incoming.bytes()));
+        return new Incoming(incoming.stats(), incoming.messages(), largestSends.getFirst().bytes);
     }
 
     synchronized void onEarlyLease(OpenCall<?> call, Lease lease, Incoming incoming) {

@@ -69,6 +69,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
 
     private final QueueBackend backend;
     private final BooleanSupplier hasOtherMembers;
+    private final BooleanSupplier refusesSends;
     private final Function<C, Command> commandOf;
     private final Inbox<C> inbox;
     private final List<Waiters> kinds = new CopyOnWriteArrayList<>();
@@ -78,10 +79,16 @@ public final class EarlyLeases<C extends OpenCall<?>> {
     @SuppressWarnings("ThreadLocalUsage") // the state is per backend
     private final ThreadLocal<@Nullable Group<C>> collecting = new ThreadLocal<>();
 
+    /** @param refusesSends whether disks are nearly full, so that a lease would use their space for nothing */
     public EarlyLeases(
-            QueueBackend backend, BooleanSupplier hasOtherMembers, Function<C, Command> commandOf, Inbox<C> inbox) {
+            QueueBackend backend,
+            BooleanSupplier hasOtherMembers,
+            BooleanSupplier refusesSends,
+            Function<C, Command> commandOf,
+            Inbox<C> inbox) {
         this.backend = backend;
         this.hasOtherMembers = hasOtherMembers;
+        this.refusesSends = refusesSends;
         this.commandOf = commandOf;
         this.inbox = inbox;
     }
@@ -101,7 +108,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         Group<C> group = null;
         try {
             Map<String, Incoming> incoming = inspect(calls);
-            if (!incoming.isEmpty() && backend.hasLeader()) {
+            if (!incoming.isEmpty() && backend.hasLeader() && !refusesSends.getAsBoolean()) {
                 group = new Group<>(calls, incoming);
                 collecting.set(group);
                 assign(incoming.values(), calls.get(calls.size() - 1).caller).forEach(Waiters::leaseEarly);
@@ -121,7 +128,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
 
     private void onCollected(C call, Group<C> group) {
         Command command = commandOf.apply(call).unwrap();
-        countAcks(command);
+        countRemovals(call, command);
         Incoming incoming = group.incoming.get(command.queue());
         if (incoming == null) {
             return;
@@ -139,11 +146,10 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         Incoming.Collector collector = null;
         for (int i = 0; i < calls.size(); i++) {
             Command command = commandOf.apply(calls.get(i)).unwrap();
-            countAcks(command);
+            countRemovals(calls.get(i), command);
             // A send that waits for an upgrade would be rejected for blocking the lease behind it.
             if (Incoming.isSend(command) && mayFeedWaiter(command) && command.level() <= backend.formatLevel()) {
-                collector =
-                        collector == null ? new Incoming.Collector(backend::queueStats, this::hasWaiter) : collector;
+                collector = collector == null ? new Incoming.Collector(this::statsOf, this::hasWaiter) : collector;
                 collector.add(command);
             }
         }
@@ -168,13 +174,27 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         return false;
     }
 
-    private void countAcks(Command command) {
-        if (command instanceof DeliveryCommand.SettleCommand settle && acknowledges(settle)) {
-            EarlyLeaseTurns ofQueue = turns.get(command.queue());
-            if (ofQueue != null) {
-                ofQueue.onOwnAcks(settle.deliveries().size());
-            }
+    private void countRemovals(C call, Command command) {
+        int messages = maxRemovals(command);
+        String queue = command.queue();
+        EarlyLeaseTurns ofQueue = messages > 0 && hasOtherMembers.getAsBoolean() ? turns.get(queue) : null;
+        if (ofQueue != null) {
+            ofQueue.onRemovalSubmitted(messages);
+            var unused = call.caller.whenComplete((result, failure) -> ofQueue.onRemovalDone(messages, statsOf(queue)));
         }
+    }
+
+    private static int maxRemovals(Command command) {
+        if (command instanceof DeliveryCommand.SettleCommand settle && acknowledges(settle)) {
+            return settle.deliveries().size();
+        }
+        return command instanceof Command.Take take ? take.max() : 0;
+    }
+
+    /** The first send creates its queue, so a queue that does not exist counts as empty. */
+    private ReplicatedQueueStats statsOf(String queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        return stats == null ? ReplicatedQueueStats.ofNewQueue(queue) : stats;
     }
 
     private static boolean acknowledges(DeliveryCommand.SettleCommand command) {
@@ -188,8 +208,9 @@ public final class EarlyLeases<C extends OpenCall<?>> {
     private Map<Waiters, List<Incoming>> assign(Collection<Incoming> incoming, Future<?> send) {
         boolean shares = hasOtherMembers.getAsBoolean();
         Map<Waiters, List<Incoming>> byKind = new LinkedHashMap<>(4);
-        for (Incoming each : incoming) {
-            EarlyLeaseTurns ofQueue = turnsOf(each.stats());
+        for (Incoming sent : incoming) {
+            EarlyLeaseTurns ofQueue = turnsOf(sent.stats());
+            Incoming each = ofQueue.onSend(sent, send);
             boolean needsLease = !(shares && ofQueue.leavesOpen(each.stats(), send)) && !ofQueue.tryJoinLastLease(each);
             Waiters next = needsLease ? ofQueue.next(kinds, each.queue()) : null;
             if (next != null) {
@@ -201,7 +222,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
 
     private EarlyLeaseTurns turnsOf(ReplicatedQueueStats stats) {
         EarlyLeaseTurns known = turns.get(stats.name());
-        if (known != null && known.queueUid == stats.uid()) {
+        if (known != null) {
             return known;
         }
         if (turns.size() >= sweepAt) {

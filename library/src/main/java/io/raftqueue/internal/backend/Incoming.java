@@ -18,7 +18,6 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What sends that have not been applied yet will add to one queue. Both numbers are upper bounds.
@@ -55,12 +54,12 @@ public record Incoming(ReplicatedQueueStats stats, int messages, long bytes) {
     static final class Collector {
         private record Target(ReplicatedQueueStats stats, HeaderFilter filter) {}
 
-        private final Function<String, @Nullable ReplicatedQueueStats> queues;
+        private final Function<String, ReplicatedQueueStats> queues;
         private final Predicate<String> hasWaiters;
         private final Map<String, Incoming> byQueue = new LinkedHashMap<>();
 
         /** @param hasWaiters selects the queues of interest. No message is decoded for the others */
-        Collector(Function<String, @Nullable ReplicatedQueueStats> queues, Predicate<String> hasWaiters) {
+        Collector(Function<String, ReplicatedQueueStats> queues, Predicate<String> hasWaiters) {
             this.queues = queues;
             this.hasWaiters = hasWaiters;
         }
@@ -100,7 +99,7 @@ public record Incoming(ReplicatedQueueStats stats, int messages, long bytes) {
         private List<Target> targets(String destination) {
             List<Target> targets = new ArrayList<>(0);
             ReplicatedQueueStats stats = queues.apply(destination);
-            if (stats != null && stats.isTopic()) {
+            if (stats.isTopic()) {
                 for (SubscriberStats each : stats.topic().subscribers()) {
                     addTarget(each.queue(), each.subscriber().filter(), targets);
                 }

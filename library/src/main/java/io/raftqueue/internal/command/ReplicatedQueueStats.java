@@ -104,6 +104,27 @@ public record ReplicatedQueueStats(
                 OutcomeStats.NONE);
     }
 
+    /** Returns the stats of a queue that a send is about to create. It has no uid yet. */
+    public static ReplicatedQueueStats ofNewQueue(String name) {
+        return new ReplicatedQueueStats(
+                name,
+                0,
+                0,
+                0,
+                1,
+                1,
+                0,
+                0,
+                0,
+                0,
+                0,
+                Deliveries.NONE,
+                Settings.INITIAL,
+                QueueMetadata.NONE,
+                List.of(),
+                TopicStats.NONE);
+    }
+
     /**
      * The lease, delay and dead-letter stats of a queue.
      *

@@ -16,6 +16,7 @@ import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -246,7 +247,8 @@ final class WaitingCallers {
     private synchronized void onIncoming(Incoming incoming, List<Runnable> outside) {
         Caller<?> first = waitQueue.firstUncovered;
         if (first != null && first.waiting && !paused && fetches.cancelled == 0 && fetches.size() < MAX_EARLY_LEASES) {
-            ReplicatedQueueStats stats = incoming.stats();
+            // Read again, because a send that was applied meanwhile is no longer part of the incoming bytes.
+            ReplicatedQueueStats stats = Objects.requireNonNullElse(commands.stats(), incoming.stats());
             long unclaimed = Math.max(0, FetchMode.ready(mode, stats) - fetches.messages);
             boolean large = incoming.bytes() / incoming.messages() >= FetchedBytes.LARGE_BYTES || expectsLarge();
             propose(unclaimed + incoming.messages(), stats.bytes() + incoming.bytes(), large, outside);

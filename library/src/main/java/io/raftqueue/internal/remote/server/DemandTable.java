@@ -411,6 +411,9 @@ final class DemandTable implements WaitingClients.Recipient {
         }
         Lease lease = turn.lease;
         ReplicatedQueueStats stats = node.backend.queueStats(turn.queue);
+        if (stats == null && turn.incomingBytes > 0) {
+            stats = ReplicatedQueueStats.ofNewQueue(turn.queue);
+        }
         if (lease != null
                 && stats != null
                 && mayLease(stats)

@@ -11,9 +11,12 @@ import java.util.function.IntSupplier;
 
 /**
  * Keeps {@link EarlyLeases} at the end of the batch that is being collected, so that one lease serves all sends of its log entry.
- * Only sends and acks overtake them. Owned by the Raft thread.
+ * Only small sends and acks overtake them. Owned by the Raft thread.
  */
 public final class TrailingLeases {
+    /** A lease may return the message of a send that overtakes it, for which it has reserved no memory. */
+    private static final int MAX_OVERTAKING_BYTES = 64 << 10;
+
     private final Consumer<Submission> session;
     private final IntSupplier formatLevel;
     private final ArrayDeque<Submission> held = new ArrayDeque<>();
@@ -41,6 +44,7 @@ public final class TrailingLeases {
     private boolean mayOvertake(Submission call) {
         Command command = call.command().unwrap();
         return (Incoming.isSend(command) || command instanceof DeliveryCommand.Ack)
+                && call.size <= MAX_OVERTAKING_BYTES
                 && call.level <= formatLevel.getAsInt();
     }
 

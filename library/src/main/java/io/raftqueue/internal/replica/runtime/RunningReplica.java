@@ -100,7 +100,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     private final Clock clock;
     private final EarlyLeases<Submission> earlyLeases =
-            new EarlyLeases<>(this, this::hasOtherMembers, Submission::command, this::enqueue);
+            new EarlyLeases<>(this, this::hasOtherMembers, this::refusesSends, Submission::command, this::enqueue);
     private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(earlyLeases::submit);
     private final HeapBudget heap;
     private final Supervisor supervisor;
@@ -307,6 +307,10 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     private void enqueue(List<Submission> calls, int due) {
         stack.raft.submit(() -> calls.forEach(core::submit), () -> calls.forEach(this::onDropped), due);
+    }
+
+    private boolean refusesSends() {
+        return published.view().disks().storageFull();
     }
 
     private boolean hasOtherMembers() {

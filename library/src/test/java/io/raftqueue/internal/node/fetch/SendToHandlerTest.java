@@ -23,6 +23,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.EntryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.Demand;
 import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.text.HeaderFilter;
@@ -136,6 +137,29 @@ class SendToHandlerTest {
         }
 
         assertThat(commitsUntil(waiter)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void firstMessageOfANewQueueTakesOneCommit(boolean clientWaits) {
+        CompletableFuture<?> waiter = clientWaits ? leaseAsClient("new") : lease("new");
+
+        submit(new Command.Send("new", BODY));
+
+        assertThat(commitsUntil(waiter)).isEqualTo(1);
+    }
+
+    @Test
+    void firstMessageOfANewQueueIsLeasedForTheDemandOfAClient() {
+        var demand =
+                new Demand(1, new ClientRequest.Watch("new", true), new Lease("new", 1, 0, 0, 7), Demand.UNLIMITED);
+        var poll = request(new ClientRequest.AwaitDemand(
+                1, new ClientRequest.PollId(++sessions, 2), 0, List.of(demand), List.of(), 10_000));
+
+        submit(new Command.Send("new", BODY));
+
+        assertThat(commitsUntil(poll)).isEqualTo(1);
+        assertThat(log.queueStats("new").deliveries().leased()).isEqualTo(1);
     }
 
     @Test
