@@ -88,11 +88,11 @@ final class LeaderMaintenance {
         cleaner.tick(now);
     }
 
-    /** Whether an expiration, a refill of a rate limit or a step of a redrive is due now or within this time. */
+    /** Whether an expiration, a refill of a rate limit or a step of a redrive is due within this time, or rewrites continue. */
     boolean isDueWithin(long nanos) {
         long time = wallClock.millis() + TimeUnit.NANOSECONDS.toMillis(nanos);
         return state.isReadyToLead()
-                && (findDueQueue(time) != null || state.get().hasDueRedrive(time));
+                && (findDueQueue(time) != null || state.get().hasDueRedrive(time) || cleaner.isCleaning());
     }
 
     private @Nullable String findDueQueue(long time) {

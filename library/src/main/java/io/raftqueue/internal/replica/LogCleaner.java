@@ -43,6 +43,7 @@ final class LogCleaner {
 
     private long pauseNanos = IDLE_NANOS;
     private boolean running;
+    private boolean cleaning;
 
     /** The inputs of the last search that found nothing. A search visits every queue, so an idle leader does not repeat it. */
     private long searchedIndex = -1;
@@ -77,6 +78,7 @@ final class LogCleaner {
         }
         since = now;
         pauseNanos = IDLE_NANOS;
+        cleaning = false;
         long limit = nearlyFull ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
         long available = budget.available();
         long minGain = available > 0 ? 1 : budget.gainOfCheapRewrite();
@@ -93,8 +95,14 @@ final class LogCleaner {
             searchedGain = minGain;
         } else {
             running = true;
+            cleaning = true;
             rewriting.prepareAndSubmitAll(() -> read(old, maxBytes));
         }
+    }
+
+    /** Whether the latest search found something, so that a rewrite or the pause after it is in progress. */
+    boolean isCleaning() {
+        return cleaning;
     }
 
     private List<Command> read(List<PinningBodies> queues, long maxBytes) {
