@@ -49,7 +49,7 @@ final class LogSync {
      */
     void pump(boolean inBackground) {
         if (inFlight && consensus.role() != RaftRole.LEADER && isOverdue()) {
-            // A follower with a hung disk must fall silent, so that a leader who cannot commit without it steps down.
+            // A follower with a hung disk must stop responding, so that a leader that depends on it steps down.
             // It waits only for the running fsync: two in a row may outlast the leader's quorum timeout.
             trySync(runningUpTo);
             return;
