@@ -211,9 +211,10 @@ final class Demands {
                 && (tableThatNeedsPoll() != null || mayWithdraw() || mayAdd() || lacksLongPolls());
     }
 
+    /** No poll is replaced while leaving, because each can bring more messages for as long as a withdrawal is under way. */
     private Map.@Nullable Entry<Long, Table> tableThatNeedsPoll() {
         for (Map.Entry<Long, Table> each : tables.entrySet()) {
-            if (each.getValue().needsPoll()) {
+            if (!leaving && each.getValue().needsPoll()) {
                 return each;
             }
         }
