@@ -853,7 +853,7 @@ class WebUiTest {
     void aFollowerShowsItsOwnLag() {
         int follower = NODES.get(0).status().role() == Role.LEADER ? 1 : 0;
         Page page = chromium.open("http://" + HTTPS.get(follower).address() + "/", 1280, ColorScheme.LIGHT);
-        assertThat(page.locator(".members tr:has(.tag) td.number").first()).hasText("0");
+        assertThat(page.locator(".members tr:has(.tag.wide) td.number").first()).hasText("0");
     }
 
     @Test
