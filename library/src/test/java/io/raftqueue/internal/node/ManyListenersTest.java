@@ -298,7 +298,7 @@ class ManyListenersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, , 5", "true, , 60", "true, customer, 5", "false, , 5"})
+    @CsvSource({"true, , 5", "true, , 60", "true, customer, 5", "true, customer, 60", "false, , 5"})
     void singleHandlerTakesOneRequestAndOneCommitForEachMessage(boolean remote, String group, int handlerMillis)
             throws Exception {
         int messages = 10;

@@ -260,7 +260,10 @@ final class WaitingCallers {
         noMemory = false;
         // Messages of a cancelled fetch must be returned first, or others would overtake them.
         if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
-            ReplicatedQueueStats stats = commands.stats();
+            boolean fetchesAnyway =
+                    waitQueue.firstUncovered.expectsMessages && fetches.isEmpty() && !commands.lacksFormatLevel();
+            // That fetch brings new stats, so a client need not request them too.
+            ReplicatedQueueStats stats = fetchesAnyway ? consumers.backend.cachedQueueStats(queue) : commands.stats();
             long available = FetchMode.ready(mode, stats);
             long availableBytes = stats == null ? 0 : stats.bytes();
             if (mode.isPipelined() && available > 0) {
@@ -270,10 +273,7 @@ final class WaitingCallers {
                 }
             } else if (available > fetches.messages && !shouldDeferFetch()) {
                 propose(available - fetches.messages, availableBytes, expectsLarge(), outside);
-            } else if (available == 0
-                    && waitQueue.firstUncovered.expectsMessages
-                    && fetches.isEmpty()
-                    && !commands.lacksFormatLevel()) {
+            } else if (available == 0 && fetchesAnyway) {
                 propose(1, availableBytes, expectsLarge(), outside);
             } else if (available == 0 && inTransit.returning() == 0) {
                 proposeWaiting(outside);
