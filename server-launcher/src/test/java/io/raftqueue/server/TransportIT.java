@@ -7,13 +7,11 @@ import io.raftqueue.internal.jgroups.stack.Stacks;
 import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,16 +87,7 @@ class TransportIT {
     /** Returns the addresses of the process's listening TCP sockets and of all its UDP sockets. */
     private static List<String> boundAddresses(NodeProcess node) throws IOException {
         Path process = Path.of("/proc/" + node.pid());
-        List<String> open = new ArrayList<>();
-        try (Stream<Path> descriptors = Files.list(process.resolve("fd"))) {
-            for (Path descriptor : descriptors.toList()) {
-                try {
-                    open.add(Files.readSymbolicLink(descriptor).toString());
-                } catch (NoSuchFileException closed) {
-                    // a connection or file that was closed since the listing
-                }
-            }
-        }
+        List<String> open = node.openFiles();
         List<String> bound = new ArrayList<>();
         for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
             Path file = process.resolve("net/" + table);

@@ -28,7 +28,7 @@ final class IdleMembers {
     private enum Metric {
         DIRECTORY_BYTES(128L << 20),
         FILES(20),
-        DESCRIPTORS(128),
+        DESCRIPTORS(80),
         THREADS(80),
         HEAP_BYTES(64L << 20),
         SENT_BYTES_PER_SECOND(20_000),
@@ -117,13 +117,22 @@ final class IdleMembers {
         metrics.put(Metric.FILES, (long) files(slot.directory()).size());
         Path process = process(slot);
         if (Files.exists(process)) {
-            try (Stream<Path> open = Files.list(process.resolve("fd"))) {
-                metrics.put(Metric.DESCRIPTORS, open.count());
-            }
+            metrics.put(Metric.DESCRIPTORS, descriptors(slot));
             metrics.put(Metric.THREADS, field(process.resolve("status"), "Threads:", 1));
         }
         metrics.put(Metric.HEAP_BYTES, heap(slot));
         return metrics;
+    }
+
+    /**
+     * Counts the open descriptors, less one for each jar. An embedded member runs on the class path of the tests, so its
+     * jars depend on the test dependencies and not on the node.
+     */
+    private static long descriptors(NodeSlot slot) throws IOException {
+        List<String> open = slot.process().openFiles();
+        long jars =
+                open.stream().filter(file -> file.endsWith(".jar")).distinct().count();
+        return open.size() - jars;
     }
 
     /** Returns the live heap size; the class histogram forces a garbage collection first. */
