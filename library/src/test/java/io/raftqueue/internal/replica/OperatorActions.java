@@ -3,10 +3,12 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -264,10 +266,10 @@ final class OperatorActions {
     }
 
     void stallAllDisks() {
-        nodes.members.forEach(m -> m.disk.fsyncLatency(() -> STALL_NANOS));
+        nodes.members.forEach(m -> m.setFsyncLatency(STALL_NANOS));
         schedule.advance(8_000);
         nodes.members.forEach(m -> requireNotReady(m, "has a stalled disk, like all members"));
-        nodes.members.forEach(m -> m.disk.fsyncLatency(() -> 0));
+        nodes.members.forEach(m -> m.setFsyncLatency(0));
     }
 
     private void requireNotReady(SimulatedMember m, String problem) {
@@ -294,8 +296,32 @@ final class OperatorActions {
     void moveOne() {
         SimulatedMember m = schedule.any();
         stop(m);
+        startAtNewAddress(m);
+    }
+
+    /**
+     * Moves the member and starts it. If its list has no current address of another member, it cannot tell its directory
+     * from a copy in another environment. It must then report that, and the operator supplies the current -members.
+     */
+    private void startAtNewAddress(SimulatedMember m) {
         move(m);
         nodes.start(m);
+        if (m.begin instanceof Begin.Members && !listsAnotherMember(m)) {
+            schedule.within(
+                    "a report of the outdated list of " + m.name,
+                    () -> schedule.notReady(m).stream()
+                            .allMatch(reason -> reason.contains("members lists other addresses")));
+            if (!schedule.ready(m)) {
+                stop(m);
+                m.begin = currentMembers();
+                nodes.start(m);
+            }
+        }
+    }
+
+    private boolean listsAnotherMember(SimulatedMember m) {
+        Set<String> listed = new MembersList(m.begin).contacts();
+        return nodes.members.stream().anyMatch(other -> other != m && other.up && listed.contains(other.address));
     }
 
     /** Moves all members and puts the new addresses on each command line. */
@@ -371,8 +397,7 @@ final class OperatorActions {
                 replaceByAnother(m);
             } else if (m != absent) {
                 stop(m);
-                move(m);
-                nodes.start(m);
+                startAtNewAddress(m);
                 schedule.within("ready at its new address", () -> schedule.ready(m));
             }
         }

@@ -354,6 +354,14 @@ final class SimulatedMember extends NoOpEvents {
         } while (nodes.random.nextInt(4) > 0 && endForce());
     }
 
+    /** Also delays the next background fsync and disk task, which would otherwise complete before they incur the latency. */
+    void setFsyncLatency(long nanos) {
+        disk.fsyncLatency(() -> nanos);
+        forceNanos = nanos;
+        forcedAt = nodes.now + nanos;
+        diskBusyUntil = nodes.now + nanos;
+    }
+
     /** Schedules an fsync that takes as long as the previous one. */
     private void force(Runnable task) {
         force = task;
