@@ -48,7 +48,7 @@
 
     <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. .github/TESTS.md describes each.
          .ci/run reads this line, and runs the tests of every tag but benchmark. -->
-    <excludedGroups>gate,compatibility,fuzz,slow,campaign,machine,browser,stock,strict,benchmark</excludedGroups>
+    <excludedGroups>gate,compatibility,fuzz,slow,campaign,lifecycle,machine,browser,stock,strict,benchmark</excludedGroups>
 
     <!-- More test JVMs than cores, because most tests spend more time waiting for clusters and disks than computing. -->
     <test.forks>4</test.forks>

@@ -42,13 +42,13 @@ class ServiceLifecycleTest {
     }
 
     @Test
-    @Tag("campaign")
+    @Tag("lifecycle")
     void aLongJobLivesThroughTenRollingUpdates() throws Exception {
         run(Layout.FIXED, Collections.nCopies(10, Event.ROLLING_UPDATE), 1);
     }
 
     @Test
-    @Tag("campaign")
+    @Tag("lifecycle")
     void aNodeHealsFromAFullDiskAndFromEveryKindOfDamage() throws Exception {
         run(
                 Layout.FIXED,
@@ -57,14 +57,14 @@ class ServiceLifecycleTest {
     }
 
     @Test
-    @Tag("campaign")
+    @Tag("lifecycle")
     void aStatefulSetScalesToSixteenAndToZeroAndLosesAMachine() throws Exception {
         run(Layout.STATEFUL_SET, List.of(Event.SCALE_TO_THE_LIMIT, Event.SCALE_TO_ZERO, Event.LOST_MACHINE), 1);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"ROLLING_REPLACEMENT", "BLUE_BESIDE_GREEN"})
-    @Tag("campaign")
+    @Tag("lifecycle")
     void tenDeploymentsUseNewNamesAndDisks(Event deployment) throws Exception {
         run(Layout.NEW_NAMES, Collections.nCopies(10, deployment), 1);
     }
@@ -76,7 +76,7 @@ class ServiceLifecycleTest {
 
     @ParameterizedTest(name = "-Dlifecycle.seed={0}")
     @MethodSource("seeds")
-    @Tag("campaign")
+    @Tag("lifecycle")
     void anySequenceOfEventsKeepsThePromises(long seed) throws Exception {
         var random = new SplittableRandom(seed);
         Layout layout = Layout.values()[Math.floorMod(seed, Layout.values().length)];
@@ -88,7 +88,7 @@ class ServiceLifecycleTest {
 
     /** Repeats one sequence, such as {@code -Dlifecycle.events=NEW_NAMES,KILL,BLUE_BESIDE_GREEN}. */
     @Test
-    @Tag("campaign")
+    @Tag("lifecycle")
     @EnabledIfSystemProperty(named = "lifecycle.events", matches = ".+")
     void theGivenSequenceKeepsThePromises() throws Exception {
         String[] words = System.getProperty("lifecycle.events").split(",", -1);
