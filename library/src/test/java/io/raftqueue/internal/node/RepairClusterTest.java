@@ -211,16 +211,17 @@ class RepairClusterTest {
         queue(1, "failing").send("poison pill");
         queue(1, "failing").lease(TIMEOUT).reject("reason 1, reason 2");
         sealSegment();
+        IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).snapshot());
+        // All are damaged before any starts, because it would repair itself from a member that is still intact.
+        IntStream.rangeClosed(1, 3).forEach(cluster::stop);
         List<Path> damaged = new ArrayList<>();
         for (int node = 1; node <= 3; node++) {
-            cluster.node(node).snapshot();
-            cluster.stop(node);
             damaged.add(flip(node, "order 1"));
             for (String text : List.of("order 2", "reason 1", "reason 2")) {
                 flip(node, text);
             }
-            cluster.start(node);
         }
+        IntStream.rangeClosed(1, 3).forEach(cluster::start);
         await().atMost(TIMEOUT).until(() -> figure(1, RepairFigures.MISSING_BODIES) == 2);
         cluster.node(1).awaitReady(TIMEOUT);
 
