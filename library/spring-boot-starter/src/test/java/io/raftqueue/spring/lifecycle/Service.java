@@ -60,6 +60,12 @@ class Service {
     }
 
     public static void main(String[] arguments) throws InterruptedException {
+        // A test that is killed cannot stop its services.
+        var unused = ProcessHandle.current()
+                .parent()
+                .orElseThrow()
+                .onExit()
+                .thenRun(() -> Runtime.getRuntime().halt(3));
         var context = SpringApplication.run(Service.class, arguments);
         context.getBean(RaftNode.class).awaitReady(Platform.TIMEOUT);
         var availability = context.getBean(ApplicationAvailability.class);
