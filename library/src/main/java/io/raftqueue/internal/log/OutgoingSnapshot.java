@@ -165,6 +165,11 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return measuredBytes + begun.head().length + file.stateInFile().size() + begun.tail().length;
     }
 
+    /** Returns the bytes of messages that {@link #measure} has added up so far. They stop growing if the stream is unreadable. */
+    public synchronized long measuredBytes() {
+        return measuredBytes;
+    }
+
     /** Copies the requested bytes that belong to the head of the stream or to the state. */
     private void readUpToTail(byte[] head, long offset, int maxBytes, WireWriter out) {
         if (offset < head.length) {

@@ -317,13 +317,14 @@ final class SnapshotTransfers {
     }
 
     /**
-     * Reads the next part of the snapshot's messages to add up their sizes. The transfer does not time out meanwhile. The follower
-     * discards its bodies only after it has learned the total, so this also proves that the leader can read every one of them.
+     * Reads the next part of the snapshot's messages to add up their sizes. The transfer does not time out while the sum grows. The
+     * follower discards its bodies only after it has learned the total, so this also proves that the leader can read every one of them.
      */
     private void measure(Outgoing transfer, long now) {
         transfer.reads++;
         transfer.pausedUntil = windowPerTransfer() < 1 ? now + MAX_PAUSE_NANOS : now;
         env.background().execute(() -> {
+            long before = transfer.source.measuredBytes();
             long bytes;
             try {
                 bytes = transfer.source.measure(MEASURED_BYTES);
@@ -331,11 +332,12 @@ final class SnapshotTransfers {
                 env.raftThread().accept(() -> transfer.reads--);
                 return; // it continues after the repair, or the transfer times out
             }
+            boolean advanced = transfer.source.measuredBytes() > before;
             env.raftThread().accept(() -> {
                 transfer.reads--;
                 transfer.diskBytes = bytes;
                 transfer.measuring = bytes == 0 && !transfer.source.isClosed();
-                transfer.progressAt = transfer.source.isClosed() ? transfer.progressAt : now;
+                transfer.progressAt = advanced ? now : transfer.progressAt;
             });
         });
     }

@@ -187,6 +187,22 @@ class MakingRoomScenariosTest {
         assertCatchesUp();
     }
 
+    /** The follower keeps asking for the size of a snapshot that the leader cannot read, so that transfer has to time out. */
+    @Test
+    void followerCatchesUpAfterTheLeadersSnapshotWasDamaged() {
+        startCluster();
+        fallBehind(1);
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceRequest);
+        lagging.start();
+        scenario.within(10, () -> leader.core.transfers.sending() == 1);
+        scenario.within(30, () -> leader.core.transfers.sending() == 0);
+        scenario.advance(9); // the next transfer finds the damage before the verification does
+        leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.snapshotIndex()), 80, 1);
+
+        scenario.network = (to, message) -> true;
+        assertCatchesUp();
+    }
+
     /** The change that replaces the third member is not committed until the follower has caught up. */
     @Test
     void followerMakesRoomWhileAMembershipChangeWaitsForIt() {
