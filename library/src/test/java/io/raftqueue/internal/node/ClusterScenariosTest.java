@@ -69,6 +69,7 @@ class ClusterScenariosTest {
     }
 
     @Test
+    @Tag("strict")
     void takersOnEveryNodeWakeWithinMilliseconds() throws Exception {
         shared.queue(1).send("warm up");
         assertThat(shared.queue(2).take()).isEqualTo("warm up");
