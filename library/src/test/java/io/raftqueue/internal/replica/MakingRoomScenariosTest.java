@@ -10,10 +10,12 @@ import io.raftqueue.internal.command.MessageCodec;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -200,6 +202,55 @@ class MakingRoomScenariosTest {
         leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.snapshotIndex()), 80, 1);
 
         scenario.network = (to, message) -> true;
+        assertCatchesUp();
+    }
+
+    /** Each read of a chunk then takes longer than the interval of the resends, which must not keep the measurement from running. */
+    @Test
+    void followerMakesRoomWhileTheLeadersDiskIsBusy() {
+        startCluster();
+        fallBehind(1);
+        lagging.start();
+        assertCatchesUpWithBusyLeader(2);
+    }
+
+    @Test
+    void followerWithRoomCatchesUpWhileTheLeadersDiskIsBusy() {
+        startCluster();
+        fallBehind(1);
+        lagging.disk.capacity(Long.MAX_VALUE / 4);
+        lagging.start();
+        assertCatchesUpWithBusyLeader(12);
+    }
+
+    /** The measurement has three steps, each of which takes less than the timeout, but more than half of it. */
+    @Test
+    void followerMakesRoomAfterAMeasurementThatOutlastsTheTimeout() {
+        startCluster();
+        send(170);
+        scenario.advance(4);
+        fallBehind(1);
+        lagging.start();
+        assertCatchesUpWithBusyLeader(12);
+    }
+
+    /** Lets the leader's background tasks wait for the given time, as they do behind the steps of a long compaction. */
+    private void assertCatchesUpWithBusyLeader(int waitSeconds) {
+        leader.diskBusyUntil = Long.MAX_VALUE;
+        var waiting = new ArrayDeque<Runnable>();
+        for (int second = 0; second < 300 && !hasCaughtUp(); second += waitSeconds) {
+            long end = scenario.nodes.now + TimeUnit.SECONDS.toNanos(waitSeconds);
+            while (scenario.nodes.now < end) {
+                scenario.step();
+                waiting.addAll(leader.diskTasks);
+                leader.diskTasks.clear();
+            }
+            while (!waiting.isEmpty()) {
+                scenario.nodes.run(leader, waiting.remove());
+            }
+        }
+        assertThat(leader.leads()).isTrue();
+        assertThat(hasCaughtUp()).as("caught up within 300 s: %s", notReady()).isTrue();
         assertCatchesUp();
     }
 
