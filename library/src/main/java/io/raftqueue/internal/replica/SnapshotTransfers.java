@@ -86,6 +86,8 @@ final class SnapshotTransfers {
         int reads;
         /** Whether the receiver has run out of space, and waits for {@link #diskBytes}. */
         boolean measuring;
+        /** Whether a step of the measurement is queued or runs. It does not wait for {@link #reads}, which never end on a slow disk. */
+        boolean stepRunning;
         /** The disk space that the snapshot takes, or 0 until it is measured. */
         long diskBytes;
 
@@ -321,7 +323,7 @@ final class SnapshotTransfers {
      * follower discards its bodies only after it has learned the total, so this also proves that the leader can read every one of them.
      */
     private void measure(Outgoing transfer, long now) {
-        transfer.reads++;
+        transfer.stepRunning = true;
         transfer.pausedUntil = windowPerTransfer() < 1 ? now + MAX_PAUSE_NANOS : now;
         env.background().execute(() -> {
             long before = transfer.source.measuredBytes();
@@ -329,12 +331,12 @@ final class SnapshotTransfers {
             try {
                 bytes = transfer.source.measure(MEASURED_BYTES);
             } catch (MissingBodiesException missing) {
-                env.raftThread().accept(() -> transfer.reads--);
+                env.raftThread().accept(() -> transfer.stepRunning = false);
                 return; // it continues after the repair, or the transfer times out
             }
             boolean advanced = transfer.source.measuredBytes() > before;
             env.raftThread().accept(() -> {
-                transfer.reads--;
+                transfer.stepRunning = false;
                 transfer.diskBytes = bytes;
                 transfer.measuring = bytes == 0 && !transfer.source.isClosed();
                 transfer.progressAt = advanced ? now : transfer.progressAt;
@@ -451,7 +453,7 @@ final class SnapshotTransfers {
                     transfer.restartAt(transfer.offset);
                 }
                 fillWindow(e.getKey(), transfer, now);
-                if (transfer.measuring && transfer.reads == 0 && now - transfer.pausedUntil >= 0) {
+                if (transfer.measuring && !transfer.stepRunning && now - transfer.pausedUntil >= 0) {
                     measure(transfer, now);
                 }
             }
