@@ -225,11 +225,15 @@ class MakingRoomScenariosTest {
 
     /** The measurement has three steps, each of which takes less than the timeout, but more than half of it. */
     @Test
+    @Tag("gate")
     void followerMakesRoomAfterAMeasurementThatOutlastsTheTimeout() {
         startCluster();
         send(170);
         scenario.advance(4);
         fallBehind(1);
+        // The measurement begins when the follower's buffer is full, so that chunks do not renew the timeout.
+        scenario.network = (to, message) ->
+                !(message instanceof PeerMessage.SpaceRequest) || leader.core.transfers.sentBytes() > 4 << 20;
         lagging.start();
         assertCatchesUpWithBusyLeader(12);
     }
