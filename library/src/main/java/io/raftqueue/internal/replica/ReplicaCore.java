@@ -130,7 +130,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.results = new AppliedResults(env, membership, state, session, takes, snapshots.unread, this::now);
         this.transferSpace = new TransferSpace(env, consensus, membership, state, snapshots);
         this.transfers = new SnapshotTransfers(
-                env, consensus, membership, transferSpace, this::onSnapshotInstalled, epoch << 16);
+                env, consensus, membership, transferSpace, this::onSnapshotInstalled, this::now, epoch << 16);
         this.verification = new Verification(env);
         this.repairs =
                 new Repairs(env, consensus, membership, state, snapshots, newOwnCommand(), this::now, epoch << 16);

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,6 +126,7 @@ final class SnapshotTransfers {
     private final Membership membership;
     private final TransferSpace space;
     private final Consumer<StoredSnapshot> onInstalled;
+    private final LongSupplier sampledTime;
     private final Map<UUID, Outgoing> outgoing = new LinkedHashMap<>();
     private final TransferThrottle throttle = new TransferThrottle();
     /** Until when a stalled receiver gets no new transfer. */
@@ -145,6 +147,7 @@ final class SnapshotTransfers {
             Membership membership,
             TransferSpace space,
             Consumer<StoredSnapshot> onInstalled,
+            LongSupplier sampledTime,
             long firstId) {
         this.env = env;
         this.log = env.log();
@@ -152,6 +155,7 @@ final class SnapshotTransfers {
         this.membership = membership;
         this.space = space;
         this.onInstalled = onInstalled;
+        this.sampledTime = sampledTime;
         this.nextId = firstId;
     }
 
@@ -339,7 +343,7 @@ final class SnapshotTransfers {
                 transfer.stepRunning = false;
                 transfer.diskBytes = bytes;
                 transfer.measuring = bytes == 0 && !transfer.source.isClosed();
-                transfer.progressAt = advanced ? now : transfer.progressAt;
+                transfer.progressAt = advanced ? sampledTime.getAsLong() : transfer.progressAt;
             });
         });
     }
