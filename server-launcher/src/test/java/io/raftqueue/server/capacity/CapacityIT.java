@@ -116,7 +116,7 @@ class CapacityIT {
     @Tag("slow")
     void smallUsersOutlastHundredsOfLargeQueuesThatHaveTakenAllTheirRoom() throws Exception {
         assertKeepsInvariantsAtLimit(
-                "HEAP_MB=256 BALLAST=68 G1=1 STRICT_QUEUES=1 CONSUMED=20 HEALTHY_KEYS=217 MAX_COPIES=36000 TENANTS=3"
+                "HEAP_MB=256 BALLAST=68 G1=1 STRICT_QUEUES=1 CONSUMED=20 HEALTHY_KEYS=217 MAX_COPIES=200000 TENANTS=3"
                         + " GROUPS=738573 MESSAGE_BYTES=117 BATCH=17912 WORKER_NAMES=8381 DELAYED=1 STORES_RESULTS=2 REPORTS_PROGRESS=2");
     }
 
