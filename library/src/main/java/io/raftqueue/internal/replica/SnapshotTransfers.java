@@ -87,7 +87,10 @@ final class SnapshotTransfers {
         int reads;
         /** Whether the receiver has run out of space, and waits for {@link #diskBytes}. */
         boolean measuring;
-        /** Whether a step of the measurement is queued or runs. It does not wait for {@link #reads}, which never end on a slow disk. */
+        /**
+         * Whether a step of the measurement is queued or runs. A step does not wait for {@link #reads}, because on a
+         * slow disk a resend starts the next read as soon as one ends.
+         */
         boolean stepRunning;
         /** The disk space that the snapshot takes, or 0 until it is measured. */
         long diskBytes;

@@ -202,6 +202,9 @@ class MakingRoomScenariosTest {
         leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.snapshotIndex()), 80, 1);
 
         scenario.network = (to, message) -> true;
+        scenario.within(10, () -> leader.core.transfers.sending() == 1);
+        scenario.within(30, () -> leader.core.transfers.sending() == 0);
+        assertThat(hasCaughtUp()).as("caught up from the damaged snapshot").isFalse();
         assertCatchesUp();
     }
 
