@@ -78,6 +78,11 @@ class MakingRoomScenariosTest {
                 && !lagging.core.isDamaged();
     }
 
+    private void runUntilTheNextTransferEnds() {
+        scenario.within(10, () -> leader.core.transfers.sending() == 1);
+        scenario.within(30, () -> leader.core.transfers.sending() == 0);
+    }
+
     private void assertHoldsBodies(int count) {
         long uid = lagging.core.stateWatcher.of(BACKLOG).uid();
         for (int id = 1; id <= count; id++) {
@@ -196,14 +201,12 @@ class MakingRoomScenariosTest {
         fallBehind(1);
         scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceRequest);
         lagging.start();
-        scenario.within(10, () -> leader.core.transfers.sending() == 1);
-        scenario.within(30, () -> leader.core.transfers.sending() == 0);
+        runUntilTheNextTransferEnds();
         scenario.advance(9); // the next transfer finds the damage before the verification does
         leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.snapshotIndex()), 80, 1);
 
         scenario.network = (to, message) -> true;
-        scenario.within(10, () -> leader.core.transfers.sending() == 1);
-        scenario.within(30, () -> leader.core.transfers.sending() == 0);
+        runUntilTheNextTransferEnds();
         assertThat(hasCaughtUp()).as("caught up from the damaged snapshot").isFalse();
         assertCatchesUp();
     }
