@@ -15,7 +15,10 @@ public final class JvmHeap {
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
 
-    /** Returns the bytes in use after a full collection, which may pause the whole JVM. Allocates nothing. */
+    /**
+     * Returns the bytes in use after a full collection, which may pause the whole JVM. Allocates nothing. The result is
+     * an upper bound: the JVM skips the collection if it was told to, and JDK 17 also while another thread loads a class.
+     */
     public static long live() {
         System.gc();
         return used();

@@ -7,7 +7,6 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.heap.JvmHeap;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.queue.BatchResult;
@@ -28,9 +27,6 @@ final class Applier {
 
     /** An entry counts as at least this many bytes for each body that it stores, because subscribers share theirs. */
     private static final int MIN_BYTES_PER_BODY = 32;
-
-    /** A state below this fraction of the heap is not the reason why the heap is full. */
-    private static final int MIN_BLAMED_DIVISOR = 8;
 
     /** Is told what has been applied. */
     interface Listener {
@@ -53,15 +49,9 @@ final class Applier {
     private final CurrentState current;
     private final StateImages images;
     private final StateWatcher stateWatcher;
+    private final ReplayFootprint footprint;
     private final Listener listener;
     private final Consumer<Entry> stateMachine = this::apply;
-
-    /** The last entry that was stored before this start. */
-    private final long lastStored;
-
-    private final HeapForecast replayForecast;
-    /** Replaces a state that has filled the heap, when nothing can be allocated. */
-    private final QueueState emptyState = new QueueState();
 
     Applier(
             SegmentedLog log,
@@ -69,15 +59,15 @@ final class Applier {
             CurrentState current,
             StateImages images,
             StateWatcher stateWatcher,
+            ReplayFootprint footprint,
             Listener listener) {
         this.log = log;
         this.consensus = consensus;
         this.current = current;
         this.images = images;
         this.stateWatcher = stateWatcher;
+        this.footprint = footprint;
         this.listener = listener;
-        this.lastStored = log.lastIndex();
-        this.replayForecast = new HeapForecast("the log", log.snapshotIndex(), lastStored);
     }
 
     /** Whether there are committed entries that can be applied now. */
@@ -87,9 +77,9 @@ final class Applier {
 
     /** Replaces the state by that of a snapshot. */
     void load(StoredSnapshot snapshot) {
-        current.replace(new QueueState()); // the heap may not hold the old state beside the new one
+        replaceState(new QueueState()); // the heap may not hold the old state beside the new one
         try {
-            current.replace(StateLoader.load(snapshot));
+            replaceState(StateLoader.load(snapshot));
         } catch (MalformedBytesException e) {
             throw incompatibleRelease("the snapshot of entry " + snapshot.index(), e);
         }
@@ -98,35 +88,17 @@ final class Applier {
         listener.onRestoreRecorded(snapshot.term());
     }
 
+    private void replaceState(QueueState state) {
+        current.replace(state);
+        footprint.onStateReplaced();
+    }
+
     /** Applies the next committed entries. {@link #hasBacklog()} reports whether more remain. */
     void apply() {
         if (hasBacklog()) {
-            try {
-                applyBacklog();
-            } catch (VirtualMachineError e) {
-                // The JDK wraps the error in an InternalError if it strikes while a message digest is created.
-                for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-                    if (cause instanceof OutOfMemoryError full) {
-                        failIfStoredStateIsTooLarge(full);
-                    }
-                }
-                throw e;
-            }
+            applyBacklog();
         }
         current.updateReplayed();
-    }
-
-    /** The error is fatal in any case. But if stored entries caused it, every restart with this heap would fail too. */
-    private void failIfStoredStateIsTooLarge(OutOfMemoryError error) {
-        long applied = current.get().appliedIndex();
-        if (applied < lastStored) {
-            long withState = JvmHeap.live();
-            current.replace(emptyState);
-            long others = JvmHeap.live();
-            if (withState - others > JvmHeap.max() / MIN_BLAMED_DIVISOR) {
-                throw replayForecast.failure(applied, withState - others, others, error);
-            }
-        }
     }
 
     private void applyBacklog() {
@@ -136,7 +108,7 @@ final class Applier {
         for (Entry entry : log.entries(applied + 1, lastToApply, MAX_BYTES_PER_BATCH)) {
             long storedBefore = stateWatcher.storedBodies();
             consensus.apply(entry, stateMachine);
-            replayForecast.onProgress(entry.index());
+            footprint.onEntryApplied();
             long stored = stateWatcher.storedBodies() - storedBefore;
             bytes += Math.max(entry.payload().length, MIN_BYTES_PER_BODY * stored);
             if (bytes >= MAX_BYTES_PER_BATCH) {

@@ -32,4 +32,9 @@ public interface BatchProcessor {
     default int awaitedCommands() {
         return 1;
     }
+
+    /** Returns the cause to report for a fatal error. Called after the last batch, when the heap may be full. */
+    default Throwable explain(Throwable failure) {
+        return failure;
+    }
 }

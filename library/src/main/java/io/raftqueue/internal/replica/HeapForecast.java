@@ -81,11 +81,10 @@ final class HeapForecast {
     /**
      * Returns the error for a state that did not fit.
      *
-     * @param held the heap that the incomplete state took
+     * @param expected the heap that the complete state would take
      * @param others the heap that the rest of the process takes
      */
-    IllegalStateException failure(long done, long held, long others, OutOfMemoryError cause) {
-        long expected = (long) ((double) held * end / Math.max(1, Math.min(done, end)));
+    IllegalStateException failure(long done, long expected, long others, OutOfMemoryError cause) {
         String advice = advice(done, expected, others);
         // Another thread may have run out of memory first, and then its error is reported as the cause of the stop.
         LOG.error("{}", advice);
@@ -95,8 +94,8 @@ final class HeapForecast {
     /** A node accepts no more tracked messages once its state takes half of the heap, hence twice the state. */
     private String advice(long done, long stateBytes, long others) {
         long heap = Math.max(others + 2 * stateBytes, JvmHeap.max() / 2 * 3);
-        return "too little heap for the stored state: judging by the first "
-                + Math.max(1, 100 * Math.min(done, end) / end)
+        long percent = done >= end ? 100 : Math.max(1, 100 * (done - start) / (end - start));
+        return "too little heap for the stored state: judging by the first " + percent
                 + " % of " + source + ", it needs about " + stateBytes / MIB + " MiB, and the whole heap has "
                 + JvmHeap.max() / MIB + " MiB. No data is lost. Give the JVM at least -Xmx" + (heap / MIB + 1) + "m";
     }

@@ -80,6 +80,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
     final LatencyHistogram commitLatency = new LatencyHistogram();
     final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
+    private final ReplayFootprint footprint;
     private final Applier applier;
     private final Repairs repairs;
     private final AppliedResults results;
@@ -118,7 +119,8 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         this.wallClock = new ClusterWallClock(env, consensus, membership, state, stalls);
         this.forwarded = new ForwardedBatches(env, consensus, membership, state, this::now, this::onRejected);
         this.sync = new LogSync(env, consensus, this::now);
-        this.applier = new Applier(log, consensus, state, images, stateWatcher, this);
+        this.footprint = new ReplayFootprint(log, state);
+        this.applier = new Applier(log, consensus, state, images, stateWatcher, footprint, this);
         this.snapshots = new SnapshotSchedule(
                 env,
                 consensus,
@@ -316,6 +318,11 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         stateWatcher.headerSizes.setLevel(state().level());
         pace.onBatchEnded(log.lastIndex(), state().appliedIndex(), now);
         env.events().batchEnded(now);
+    }
+
+    @Override
+    public Throwable explain(Throwable failure) {
+        return footprint.explain(failure);
     }
 
     /** Whether this member is the leader, and the others can commit without its copy. */

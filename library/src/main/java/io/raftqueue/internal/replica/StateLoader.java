@@ -26,15 +26,18 @@ public final class StateLoader {
      */
     public static QueueState load(StoredSnapshot snapshot) {
         StateLoader loader = new StateLoader(snapshot);
+        long usedBefore = JvmHeap.used();
         try {
             return snapshot.state().decode(loader::restore);
         } catch (OutOfMemoryError e) {
-            long others = JvmHeap.live(); // the incomplete state is garbage now
+            // The incomplete state is garbage now, but the JVM may skip the collection.
+            long others = Math.min(usedBefore, JvmHeap.live());
             long held = JvmHeap.max() - others;
             if (held > (long) loader.bytesRead * MAX_HEAP_PER_BYTE) {
                 throw e;
             }
-            throw loader.forecast.failure(loader.bytesRead, held, others, e);
+            long expected = (long) ((double) held * snapshot.state().size() / Math.max(1, loader.bytesRead));
+            throw loader.forecast.failure(loader.bytesRead, expected, others, e);
         }
     }
 

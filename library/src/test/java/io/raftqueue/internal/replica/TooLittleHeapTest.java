@@ -11,9 +11,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,10 +27,16 @@ class TooLittleHeapTest {
     /** Each has a name, so the state takes somewhat more than the small heap. */
     private static final int MESSAGES = 900_000;
 
+    /** The messages count as at least this much toward the node's limits. */
+    private static final int ACCOUNTED_MIB = 40;
+
     private static final String G1 = "-XX:+UseG1GC";
     private static final String SERIAL = "-XX:+UseSerialGC";
     /** As in the shipped unit and image. The error cannot be caught then. */
     private static final String EXIT = "-XX:+ExitOnOutOfMemoryError";
+
+    /** Without this flag, the JVM skips an explicit collection now and then: while another thread loads a class. */
+    private static final String NO_EXPLICIT_GC = "-XX:+DisableExplicitGC";
 
     @TempDir
     Path directory;
@@ -94,9 +102,35 @@ class TooLittleHeapTest {
         assertStartsWith(Math.min(caught, foreseen));
     }
 
+    /** Without a collection, the incomplete state cannot be measured after it was dropped. */
+    @Test
+    void snapshotHasTooManyQueuesForTheHeap() throws Exception {
+        try (RaftQueue<String> queue = open(directory)) {
+            IntStream.range(0, 9_500)
+                    .mapToObj(i -> queue.node()
+                            .queue("queue" + i, PayloadCodec.string())
+                            .sendAsync(""))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            queue.node().snapshot().join();
+        }
+        String littleGarbage = "-Xmn2m";
+        int queuesMib = 27; // as measured, without the handles and MBeans
+        assertThat(neededHeap(G1, NO_EXPLICIT_GC, littleGarbage)).isGreaterThan(2 * queuesMib);
+    }
+
+    /** The entries before the snapshot must not count as progress of the replay. */
     @Test
     void entriesAfterTheSnapshotFillTheHeap() throws Exception {
+        try (RaftQueue<String> queue = open(directory)) {
+            for (int entry = 0; entry < 10_000; entry++) {
+                queue.purge();
+            }
+            queue.node().snapshot().join();
+        }
         fill(false);
-        assertStartsWith(Math.min(neededHeap(G1), neededHeap(SERIAL, EXIT)));
+        int caught = neededHeap(G1, NO_EXPLICIT_GC);
+        assertThat(caught).isGreaterThan(2 * ACCOUNTED_MIB);
+        assertStartsWith(Math.min(caught, neededHeap(SERIAL, EXIT)));
     }
 }

@@ -275,11 +275,20 @@ final class RaftThread {
             }
         } catch (Throwable e) {
             // From here on this node appends, acknowledges, votes and applies nothing.
-            onFailure.accept(e);
+            report(core, e);
         } finally {
             List<Work> remaining = terminate();
             work.forEachRemaining(w -> w.whenDropped().run());
             remaining.forEach(w -> w.whenDropped().run());
+        }
+    }
+
+    private void report(BatchProcessor core, Throwable error) {
+        Throwable cause = error;
+        try {
+            cause = core.explain(error);
+        } finally {
+            onFailure.accept(cause);
         }
     }
 

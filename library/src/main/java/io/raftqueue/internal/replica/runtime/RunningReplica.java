@@ -751,7 +751,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
                 failCalls("this node stopped: " + cause.getMessage());
                 releaseCallers(); // also if an earlier attempt ran out of memory halfway
                 stack.deleteFilesIfRejected(cause);
-                notifyListeners(l -> l.failed(cause));
+                Throwable explained = core.processor().explain(cause); // in case it struck another thread
+                notifyListeners(l -> l.failed(explained));
             });
         } catch (OutOfMemoryError e) {
             tearingDown.set(false);

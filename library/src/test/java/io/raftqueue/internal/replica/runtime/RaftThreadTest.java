@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,6 +45,7 @@ class RaftThreadTest implements BatchProcessor {
     private final Queue<Long> tickTimes = new ConcurrentLinkedQueue<>();
     private volatile ClockSample sample;
     private volatile Runnable disk = () -> {};
+    private volatile UnaryOperator<Throwable> explanation = cause -> cause;
 
     @BeforeEach
     void startThread() {
@@ -79,6 +81,11 @@ class RaftThreadTest implements BatchProcessor {
     @Override
     public long idleNanos() {
         return batches.get() % 3 * 20_000L;
+    }
+
+    @Override
+    public Throwable explain(Throwable cause) {
+        return explanation.apply(cause);
     }
 
     private void runExclusively(Runnable work) {
@@ -152,6 +159,19 @@ class RaftThreadTest implements BatchProcessor {
         int before = ticks.get();
 
         await().until(() -> ticks.get() > before + 1);
+    }
+
+    @Test
+    void failureIsReportedIfItsExplanationFails() {
+        var error = new OutOfMemoryError("Java heap space");
+        explanation = cause -> {
+            throw new OutOfMemoryError("still full");
+        };
+        runInline(() -> {
+            throw error;
+        });
+
+        assertThat(failure.join()).isSameAs(error);
     }
 
     @Test
