@@ -1,11 +1,21 @@
 package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.runtime.TransportChoice;
+import io.raftqueue.internal.time.ManualClock;
 import io.raftqueue.simulation.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,17 +73,51 @@ class TooLittleHeapTest {
         }
     }
 
-    private void fill(boolean snapshot) {
+    /** A node takes a snapshot of its own after 20 s, so its clock advances by at most 15 s. */
+    private void sendMessagesWithoutSnapshot() {
+        var clock = new ManualClock();
+        var sent = CompletableFuture.runAsync(
+                () -> {
+                    try (RaftNode node = open(clock)) {
+                        sendMessages(node.queue("default", PayloadCodec.string()));
+                    }
+                },
+                task -> new Thread(task).start());
+        await().pollInterval(Duration.ofMillis(10))
+                .atMost(Duration.ofSeconds(150))
+                .until(() -> {
+                    clock.advance(Duration.ofMillis(1));
+                    return sent.isDone();
+                });
+        sent.join();
+    }
+
+    private RaftNode open(ManualClock clock) {
+        var options = new NodeOptions(
+                "node01",
+                directory.resolve("data"),
+                new NodeOptions.Begin.Standalone(),
+                ReplicasFixture.freeAddresses(1).get(0),
+                null,
+                "",
+                Duration.ofSeconds(100),
+                1 << 20,
+                16 << 20,
+                0,
+                true,
+                false,
+                List.of());
+        var timing = new Timing(clock, Timing.DEFAULT.electionTimeout());
+        var transport = new TransportChoice(Transport.DIRECT, null);
+        return MemberNode.start(options, transport, timing, HeapBudget.ofThisProcess(), 0);
+    }
+
+    private static void sendMessages(RaftQueue<String> queue) {
         var number = new AtomicInteger();
-        try (RaftQueue<String> queue = open(directory)) {
-            for (int sent = 0; sent < MESSAGES; sent += 1_000) {
-                queue.sendAll(
-                        Collections.nCopies(1_000, ""),
-                        each -> SendOptions.none().delay(Duration.ofDays(1)).name("n" + number.incrementAndGet()));
-            }
-            if (snapshot) {
-                queue.node().snapshot().join();
-            }
+        for (int sent = 0; sent < MESSAGES; sent += 1_000) {
+            queue.sendAll(
+                    Collections.nCopies(1_000, ""),
+                    each -> SendOptions.none().delay(Duration.ofDays(1)).name("n" + number.incrementAndGet()));
         }
     }
 
@@ -96,7 +140,10 @@ class TooLittleHeapTest {
 
     @Test
     void snapshotIsLargerThanTheHeap() throws Exception {
-        fill(true);
+        try (RaftQueue<String> queue = open(directory)) {
+            sendMessages(queue);
+            queue.node().snapshot().join();
+        }
         int caught = neededHeap(G1);
         int foreseen = Math.min(neededHeap(G1, EXIT), neededHeap(SERIAL, EXIT));
         assertStartsWith(Math.min(caught, foreseen));
@@ -128,7 +175,7 @@ class TooLittleHeapTest {
             }
             queue.node().snapshot().join();
         }
-        fill(false);
+        sendMessagesWithoutSnapshot();
         int caught = neededHeap(G1, NO_EXPLICIT_GC);
         assertThat(caught).isGreaterThan(2 * ACCOUNTED_MIB);
         assertStartsWith(Math.min(caught, neededHeap(SERIAL, EXIT)));
