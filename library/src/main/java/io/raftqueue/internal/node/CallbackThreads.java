@@ -30,7 +30,8 @@ final class CallbackThreads implements Executor {
     /** The application's context class loader, so that callbacks load classes as on the application's own threads. */
     private final @Nullable ClassLoader contextClassLoader;
 
-    private final ForkJoinPool pool;
+    private final Pool pool;
+    private final Supervisor supervisor;
     private final ScheduledExecutorService timer;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean watched = new AtomicBoolean();
@@ -41,15 +42,19 @@ final class CallbackThreads implements Executor {
     private final Executor pooled = this::enqueue;
 
     CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
-        this.extraThreadFactory = supervisor.threads(name + "-more");
+        this(name, DaemonThreads.forkJoin(name), timer, supervisor);
+    }
 
+    CallbackThreads(
+            String name,
+            ForkJoinPool.ForkJoinWorkerThreadFactory workers,
+            ScheduledExecutorService timer,
+            Supervisor supervisor) {
+        this.extraThreadFactory = supervisor.threads(name + "-more");
         this.timer = timer;
         this.contextClassLoader = Thread.currentThread().getContextClassLoader();
-        this.pool = new ForkJoinPool(
-                Math.max(2, Runtime.getRuntime().availableProcessors()),
-                DaemonThreads.forkJoin(name),
-                supervisor,
-                true);
+        this.supervisor = supervisor;
+        this.pool = new Pool(workers, supervisor);
     }
 
     @Override
@@ -86,6 +91,9 @@ final class CallbackThreads implements Executor {
             pool.execute(this::runNext);
         } catch (RejectedExecutionException e) {
             newExtraThread().start(); // shut down, but the future must still be completed
+        } catch (VirtualMachineError e) {
+            supervisor.report(e); // also on a thread of the application, because the pool needs a restart
+            throw e;
         }
     }
 
@@ -102,8 +110,12 @@ final class CallbackThreads implements Executor {
         return next != null;
     }
 
-    /** Schedules a check, because the last one may have been lost. A second one ends with the queued callbacks. */
-    void restartWatchdog() {
+    /**
+     * Recovers from an error. The watchdog runs the queued callbacks: its last check may have been lost, and a second
+     * one ends with them.
+     */
+    void restart() {
+        pool.discardSubmissions();
         watched.set(true);
         scheduleCheck(null);
     }
@@ -158,6 +170,17 @@ final class CallbackThreads implements Executor {
         pool.shutdown();
         if (watched.compareAndSet(false, true)) {
             checkProgress(null);
+        }
+    }
+
+    private static final class Pool extends ForkJoinPool {
+        Pool(ForkJoinWorkerThreadFactory workers, Supervisor supervisor) {
+            super(Math.max(2, Runtime.getRuntime().availableProcessors()), workers, supervisor, true);
+        }
+
+        /** A task stays queued if no thread could be started for it, and then the tasks behind it start none. */
+        void discardSubmissions() {
+            while (pollSubmission() != null) {}
         }
     }
 }

@@ -45,7 +45,7 @@ public final class NodeThreads implements Executor, AutoCloseable {
     /** Replaces the threads that have run out of memory, and could not be replaced then. */
     void restart() {
         readers.prestartAllCoreThreads();
-        callbacks.restartWatchdog(); // which also makes the timer start its thread
+        callbacks.restart(); // which also makes the timer start its thread
     }
 
     /** Returns the threads that read message bodies and never run user code. */
