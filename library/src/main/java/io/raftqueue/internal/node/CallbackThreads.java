@@ -30,7 +30,7 @@ final class CallbackThreads implements Executor {
     /** The application's context class loader, so that callbacks load classes as on the application's own threads. */
     private final @Nullable ClassLoader contextClassLoader;
 
-    private final Pool pool;
+    private final ForkJoinPool.ForkJoinWorkerThreadFactory workers;
     private final Supervisor supervisor;
     private final ScheduledExecutorService timer;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
@@ -40,6 +40,8 @@ final class CallbackThreads implements Executor {
     private final AtomicBoolean carried = new AtomicBoolean();
     private final Executor here = this::runHere;
     private final Executor pooled = this::enqueue;
+    private volatile ForkJoinPool pool;
+    private volatile boolean closed;
 
     CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
         this(name, DaemonThreads.forkJoin(name), timer, supervisor);
@@ -54,7 +56,12 @@ final class CallbackThreads implements Executor {
         this.timer = timer;
         this.contextClassLoader = Thread.currentThread().getContextClassLoader();
         this.supervisor = supervisor;
-        this.pool = new Pool(workers, supervisor);
+        this.workers = workers;
+        this.pool = newPool();
+    }
+
+    private ForkJoinPool newPool() {
+        return new ForkJoinPool(Math.max(2, Runtime.getRuntime().availableProcessors()), workers, supervisor, true);
     }
 
     @Override
@@ -82,18 +89,24 @@ final class CallbackThreads implements Executor {
     }
 
     private void enqueue(Runnable task) {
-        boolean alone = unfinished.getAndIncrement() == 0;
-        waiting.add(task);
-        if (!alone) { // otherwise nothing can block it, and the check would only wake the timer
-            watch();
+        try {
+            boolean alone = unfinished.getAndIncrement() == 0;
+            waiting.add(task);
+            if (!alone) { // otherwise nothing can block it, and the check would only wake the timer
+                watch();
+            }
+            submitNext();
+        } catch (VirtualMachineError e) {
+            supervisor.report(e); // also on a thread of the application, because the pool or watchdog needs a restart
+            throw e;
         }
+    }
+
+    private void submitNext() {
         try {
             pool.execute(this::runNext);
         } catch (RejectedExecutionException e) {
             newExtraThread().start(); // shut down, but the future must still be completed
-        } catch (VirtualMachineError e) {
-            supervisor.report(e); // also on a thread of the application, because the pool needs a restart
-            throw e;
         }
     }
 
@@ -111,12 +124,18 @@ final class CallbackThreads implements Executor {
     }
 
     /**
-     * Recovers from an error. The watchdog runs the queued callbacks: its last check may have been lost, and a second
-     * one ends with them.
+     * Replaces the pool, because one that has failed to start a thread may never start another. The threads of the old
+     * pool are left to their idle timeout: a shutdown could interrupt a blocked callback.
      */
     void restart() {
-        pool.discardSubmissions();
-        watched.set(true);
+        pool = newPool();
+        if (closed) {
+            pool.shutdown();
+        }
+        for (int queued = waiting.size(); queued > 0; queued--) {
+            submitNext();
+        }
+        watched.set(true); // the last check may have been lost. A second one ends with the queued callbacks
         scheduleCheck(null);
     }
 
@@ -144,7 +163,7 @@ final class CallbackThreads implements Executor {
             watched.set(false);
             if (!waiting.isEmpty()) { // just added by a caller that relied on this check
                 watch();
-            } else if (pool.isShutdown()) {
+            } else if (closed) {
                 timer.shutdown();
             }
         }
@@ -167,20 +186,10 @@ final class CallbackThreads implements Executor {
      * stops only when none is left.
      */
     void shutdown() {
+        closed = true;
         pool.shutdown();
         if (watched.compareAndSet(false, true)) {
             checkProgress(null);
-        }
-    }
-
-    private static final class Pool extends ForkJoinPool {
-        Pool(ForkJoinWorkerThreadFactory workers, Supervisor supervisor) {
-            super(Math.max(2, Runtime.getRuntime().availableProcessors()), workers, supervisor, true);
-        }
-
-        /** A task stays queued if no thread could be started for it, and then the tasks behind it start none. */
-        void discardSubmissions() {
-            while (pollSubmission() != null) {}
         }
     }
 }
