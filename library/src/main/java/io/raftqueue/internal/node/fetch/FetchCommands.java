@@ -120,7 +120,7 @@ final class FetchCommands {
      * end if it is short. Their callers then wait for a signal, and reserve memory before they fetch.
      */
     void limitWaiting() {
-        if (consumers.memory.isExhausted()) {
+        if (!consumers.memory.hasRoomForWaits()) {
             Objects.requireNonNull(consumers.client).endWaits();
         }
     }
@@ -131,7 +131,7 @@ final class FetchCommands {
      */
     boolean submitWaiting(Fetch fetch, int wanted, long waitNanos, WaitingCallers callers) {
         ClientBackend client = Objects.requireNonNull(consumers.client);
-        if (consumers.memory.isExhausted() || lacksFormatLevel()) {
+        if (!consumers.memory.hasRoomForWaits() || lacksFormatLevel()) {
             return false;
         }
         CompletableFuture<Result> result = client.leaseOnArrival(

@@ -86,8 +86,12 @@ public final class FetchedBytes {
         return used + held <= free(true);
     }
 
-    synchronized boolean isExhausted() {
-        return used + held >= limit;
+    /**
+     * Whether fetches may wait at a server, which they do without a reservation. Half of the limit is left for the
+     * messages that they still bring while they are withdrawn.
+     */
+    synchronized boolean hasRoomForWaits() {
+        return used + held < limit / 2;
     }
 
     /** Counts a message that a worker has received. */

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -142,13 +143,7 @@ class ClientProgressModelTest {
         world.jitterMillis = world.random.nextInt(15);
         world.balancer = () -> world.random.nextInt(3);
         var proxy = new SimulatedProxy(world, seed % 2 == 0);
-        client = new SimulatedClientBackend(world, proxy);
-        consumers = new LocalConsumers(
-                client,
-                world.clock.newSteppedScheduler(),
-                Runnable::run,
-                LARGE,
-                new FetchedBytes(MEMORY, new HeapBudget(1L << 40).share()));
+        connect(proxy);
         int smallQueues = List.of(1, 3, 30).get(world.random.nextInt(3));
         int largeQueues = seed % 4 < 2 ? LARGE_QUEUES : 0;
         for (int i = 0; i < smallQueues + largeQueues; i++) {
@@ -182,6 +177,36 @@ class ClientProgressModelTest {
                     .hasSize(listener.sent)
                     .allMatch(count -> count == 1);
         }
+    }
+
+    /** The waiting polls have no reservation, so they must have ended before the memory is nearly used up. */
+    @Test
+    void burstStaysWithinTheLimitIfHalfOfTheMemoryWasInUse() {
+        world = new DemandSimulation(1, 1, 256 << 20);
+        world.balancer = () -> 0;
+        connect(new SimulatedProxy(world, false));
+        IntStream.range(0, 10).forEach(i -> listeners.add(new Listener("q" + i, true)));
+        listeners.forEach(Listener::lease);
+        world.run(500);
+        for (Listener listener : listeners.subList(0, 3)) {
+            listener.send();
+            world.run(150);
+        }
+
+        listeners.subList(3, 10).forEach(Listener::send);
+        world.run(300);
+
+        assertThat(heldBytes).isBetween(4L * LARGE, MEMORY + LARGE / 2);
+    }
+
+    private void connect(SimulatedProxy proxy) {
+        client = new SimulatedClientBackend(world, proxy);
+        consumers = new LocalConsumers(
+                client,
+                world.clock.newSteppedScheduler(),
+                Runnable::run,
+                LARGE,
+                new FetchedBytes(MEMORY, new HeapBudget(1L << 40).share()));
     }
 
     private void inject(SimulatedProxy proxy) {
