@@ -117,10 +117,10 @@ final class FetchCommands {
 
     /**
      * Called when a fetch that waited has returned large messages. No memory is reserved for the others that wait, and so they
-     * end if it is short. Their callers then wait for a signal, and reserve memory before they fetch.
+     * end unless it is plentiful. Their callers then wait for a signal, and reserve memory before they fetch.
      */
     void limitWaiting() {
-        if (!consumers.memory.hasRoomForWaits()) {
+        if (!consumers.memory.isPlentiful()) {
             Objects.requireNonNull(consumers.client).endWaits();
         }
     }

@@ -87,11 +87,11 @@ public final class FetchedBytes {
     }
 
     /**
-     * Whether fetches may wait at a server, which they do without a reservation. Half of the limit is left for the
-     * messages that they still bring while they are withdrawn.
+     * Whether fetches may wait at a server, which they do without a reservation. Large messages leave half of the limit
+     * for those that still arrive while the waits are withdrawn. Reservations do not, because they are mostly unused.
      */
     synchronized boolean hasRoomForWaits() {
-        return used + held < limit / 2;
+        return held < limit / 2 && used + held < limit;
     }
 
     /** Counts a message that a worker has received. */

@@ -1,0 +1,31 @@
+package io.raftqueue.internal.node.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.heap.HeapBudget;
+import org.junit.jupiter.api.Test;
+
+class FetchedBytesTest {
+    private static final long LIMIT = 16 << 20;
+
+    private final FetchedBytes memory = new FetchedBytes(LIMIT, new HeapBudget(1L << 40).share());
+
+    /** Two fetches of small messages may reserve half of a small client's limit. */
+    @Test
+    void reservationsLeaveRoomForWaitsUpToTheLimit() {
+        memory.add(LIMIT - 1);
+        assertThat(memory.hasRoomForWaits()).isTrue();
+
+        memory.add(1);
+        assertThat(memory.hasRoomForWaits()).isFalse();
+    }
+
+    @Test
+    void largeMessagesLeaveRoomForWaitsUpToHalfOfTheLimit() {
+        memory.hold(LIMIT / 2 - 1);
+        assertThat(memory.hasRoomForWaits()).isTrue();
+
+        memory.hold(1);
+        assertThat(memory.hasRoomForWaits()).isFalse();
+    }
+}
