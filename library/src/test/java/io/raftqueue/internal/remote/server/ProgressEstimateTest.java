@@ -1,6 +1,7 @@
 package io.raftqueue.internal.remote.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.RaftNode;
@@ -28,6 +29,8 @@ class ProgressEstimateTest {
                 job.progress("p".repeat(3_000));
                 job.release();
             }
+            // The estimate uses the published stats, which may lag behind the result of the last release.
+            await().until(() -> node.queueStats("jobs").depth() == 10);
 
             assertThat(estimate(node, 10)).isBetween(30_000L, 42_000L);
             assertThat(estimate(node, 1)).isBetween(3_000L, 4_200L);
