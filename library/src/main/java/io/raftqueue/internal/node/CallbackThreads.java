@@ -129,11 +129,11 @@ final class CallbackThreads implements Executor {
      */
     void restart() {
         pool = newPool();
-        if (closed) {
-            pool.shutdown();
-        }
         for (int queued = waiting.size(); queued > 0; queued--) {
             submitNext();
+        }
+        if (closed) {
+            pool.shutdown(); // only now, or each queued callback would get a thread of its own
         }
         watched.set(true); // the last check may have been lost. A second one ends with the queued callbacks
         scheduleCheck(null);

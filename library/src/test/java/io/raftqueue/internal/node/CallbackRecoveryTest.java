@@ -8,7 +8,9 @@ import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinPool.ForkJoinWorkerThreadFactory;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
@@ -96,5 +98,26 @@ class CallbackRecoveryTest {
         blocked.release(BACKLOG);
 
         await().until(() -> ran.get() == BACKLOG);
+    }
+
+    @Test
+    void recoveryAfterAShutdownStartsNoThreadForEachCallback() {
+        heapFull.set(false);
+        Set<Thread> threads = ConcurrentHashMap.newKeySet();
+        var ran = new AtomicInteger();
+        for (int i = 0; i < BACKLOG; i++) {
+            callbacks.execute(() -> {
+                threads.add(Thread.currentThread());
+                blocked.acquireUninterruptibly();
+                ran.incrementAndGet();
+            });
+        }
+        callbacks.shutdown();
+
+        callbacks.restart();
+        blocked.release(BACKLOG);
+
+        await().until(() -> ran.get() == BACKLOG);
+        assertThat(threads).hasSizeLessThan(BACKLOG / 2);
     }
 }
