@@ -36,7 +36,7 @@ final class Duplicates<M extends HeldMessage> {
         if (overdue.isEmpty() || !overdue.contains(new Key(message))) {
             return false;
         }
-        held.put(new Key(message), new Invocation<>(message, 0, false, now));
+        held.put(new Key(message), new Invocation<>(message, 0, false, now, now));
         return true;
     }
 

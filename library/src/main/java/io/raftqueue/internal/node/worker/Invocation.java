@@ -31,6 +31,9 @@ final class Invocation<M extends HeldMessage> {
         RETURNED
     }
 
+    /** When its first message was requested. */
+    final long requestedAt;
+
     final long arrivedAt;
 
     /** Whether it was leased before a handler was free for it. */
@@ -55,7 +58,8 @@ final class Invocation<M extends HeldMessage> {
     /** The total size of the messages that were added. */
     long bytes;
 
-    Invocation(M first, int room, boolean prefetched, long now) {
+    Invocation(M first, int room, boolean prefetched, long requestedAt, long now) {
+        this.requestedAt = requestedAt;
         this.arrivedAt = now;
         this.prefetched = prefetched;
         this.tenant = first.tenant();

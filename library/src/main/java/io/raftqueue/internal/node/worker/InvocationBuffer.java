@@ -45,7 +45,7 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
      * Adds the messages of one response to the last batch or to new invocations. A redelivery on its last attempt gets an invocation of its
      * own, so that a poison message cannot dead-letter the rest of its batch. {@link FailingTenants} share no batch.
      */
-    void addAll(List<M> messages, int maxDeliveries, boolean prefetched, long now) {
+    void addAll(List<M> messages, int maxDeliveries, boolean prefetched, long requestedAt, long now) {
         Invocation<M> previous = null;
         long previousEnd = 0;
         for (M message : batchSize == 1 ? messages : failing.arrange(messages)) {
@@ -53,8 +53,8 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
             Invocation<M> predecessor = message.runEnd() != 0 && message.runEnd() == previousEnd ? previous : null;
             Invocation<M> invocation = predecessor != null ? predecessor : invocations.peekLast();
             if (alone || invocation == null || !mayShare(invocation, message) || !invocation.tryAdd(message)) {
-                invocation =
-                        new Invocation<>(message, alone ? 0 : batchSize - 1, prefetched || predecessor != null, now);
+                invocation = new Invocation<>(
+                        message, alone ? 0 : batchSize - 1, prefetched || predecessor != null, requestedAt, now);
                 if (predecessor == null) {
                     invocations.add(invocation);
                 } else {

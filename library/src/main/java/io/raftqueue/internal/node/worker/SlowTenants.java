@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * numbers of leases. Those of a slow tenant all end up in handlers, while most of the others only wait in the buffer.
  *
  * <p>So little is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
- * the handlers for one tenant, unless its last handler was quick and it has had the worker to itself for a while. Beyond that
- * half, the tenants that may be slow get one handler each and one more together, as the queue intends. Other tenants' messages
- * go ahead of those that must wait.
+ * the handlers for one tenant, unless its last handler was quick and no other tenant was active since they were requested.
+ * Beyond that half, the tenants that may be slow get one handler each and one more together, as the queue intends. Other
+ * tenants' messages go ahead of those that must wait.
  *
  * @param <M> the message type
  */
@@ -29,13 +29,7 @@ final class SlowTenants<M extends HeldMessage> {
     private final InvocationBuffer<M> buffer;
     private final LastHandler<M> lastHandler;
 
-    /** The tenant of the last handler that returned, and how many of its handlers have returned since another tenant's. */
-    private @Nullable String lastTenant;
-
-    private long streak;
-
-    /** Whether the worker has handled the messages of more than one tenant. */
-    private boolean contested;
+    private final TenantActivity activity = new TenantActivity();
 
     /** The tenants whose last handler was quick, in the order in which they were first seen. */
     private final Set<String> quick = new LinkedHashSet<>();
@@ -52,12 +46,14 @@ final class SlowTenants<M extends HeldMessage> {
         this.lastHandler = new LastHandler<>(tasks);
     }
 
+    void onReceived(M message, long now) {
+        activity.record(message.tenant(), now);
+    }
+
     void onHandled(Invocation<M> invocation, long now) {
         String tenant = invocation.tenant;
-        contested |= streak > 0 && !Objects.equals(tenant, lastTenant);
-        streak = Objects.equals(tenant, lastTenant) ? streak + 1 : 1;
-        lastTenant = tenant;
-        if (contested || tenant != null) { // a queue without tenants pays nothing
+        activity.record(tenant, now);
+        if (activity.hasSeveralTenants() || tenant != null) { // a queue without tenants pays nothing
             lastHandler.onHandled(invocation);
         }
         if (tenant != null && prefetch.isOutlier(now - invocation.startedAt)) {
@@ -122,7 +118,8 @@ final class SlowTenants<M extends HeldMessage> {
             return true;
         }
         boolean unproven = tenant != null && !quick.contains(tenant);
-        boolean competes = !Objects.equals(tenant, lastTenant) || (contested && streak < 2L * concurrency);
+        // The queue passes over a tenant that holds leases, so only a later request shows that it has no backlog.
+        boolean competes = activity.hasOtherSince(tenant, first.requestedAt);
         return (unproven || (competes && first.messages.size() == 1)) // a batch may mix tenants
                 && count(running -> Objects.equals(tenant, running.tenant)) >= half;
     }

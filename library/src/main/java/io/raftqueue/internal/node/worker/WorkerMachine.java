@@ -319,7 +319,7 @@ final class WorkerMachine<M extends HeldMessage> {
         } else {
             int kept = suspects.admit(messages, concurrency * batchSize, maxDeliveries, now);
             if (kept > 0) {
-                admit(messages.subList(0, kept), request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
+                admit(request, messages.subList(0, kept), maxDeliveries, now);
             }
             if (kept < messages.size()) {
                 emit(new Effect.HeldBack<>(messages.get(kept)));
@@ -333,7 +333,7 @@ final class WorkerMachine<M extends HeldMessage> {
         advance(now);
     }
 
-    private void admit(List<M> messages, boolean prefetched, int maxDeliveries, long now) {
+    private void admit(LeaseRequest request, List<M> messages, int maxDeliveries, long now) {
         long bytes = 0;
         int allowance = Prefetch.MAX_MESSAGES;
         List<M> startable = new ArrayList<>(messages.size());
@@ -341,6 +341,7 @@ final class WorkerMachine<M extends HeldMessage> {
         long blockedRun = 0;
         for (M message : messages) {
             bytes += message.size();
+            tenants.onReceived(message, now);
             if (duplicates.tryHold(message, now)) {
                 blockedRun = message.runEnd();
             } else if (blockedRun != 0 && message.runEnd() == blockedRun) {
@@ -351,7 +352,8 @@ final class WorkerMachine<M extends HeldMessage> {
             }
         }
         prefetch.onResponse(messages.get(0));
-        buffer.addAll(startable, maxDeliveries, prefetched, now);
+        boolean prefetched = request.prefetches || buffer.endsWithPrefetched();
+        buffer.addAll(startable, maxDeliveries, prefetched, request.requestedAt, now);
         release(blocked, now);
         prefetch.onMessageSize(bytes / messages.size());
         extensions.scheduleCheck(messages.get(0).leaseNanos(), now);

@@ -124,6 +124,34 @@ class SlowTenantsTest {
         assertThat(worker.actions()).containsExactly("release 103 104");
     }
 
+    /** The queue passed over the other tenant because of its lease, so the quick jobs show nothing about its backlog. */
+    @Test
+    void soDoesOneAfterManyQuickJobsThatWereRequestedBesideAnotherTenantsJob() {
+        receive("other", 1);
+        Task<Message> other = startHandlers().get(0);
+        worker.pass(Duration.ofMillis(1));
+        worker.succeed(other);
+        receive("quick", 4 * HANDLERS);
+        Task<Message> quick = worker.startTask();
+        for (int i = 0; i < 2 * HANDLERS; i++) {
+            worker.succeed(quick);
+        }
+
+        assertThat(startHandlers()).hasSize(HANDLERS / 2 - 1);
+    }
+
+    @Test
+    void messagesThatWereRequestedAfterAnotherTenantsLastJobGetAllHandlers() {
+        receive("other", 1);
+        worker.succeed(startHandlers().get(0));
+        worker.pass(Duration.ofMillis(1));
+        handleQuickly(2);
+
+        receive("quick", 5);
+
+        assertThat(startHandlers()).hasSize(HANDLERS);
+    }
+
     @Test
     void littleIsPrefetchedUntilAWhileAfterASlowHandler() {
         receive("slow", 1);
