@@ -36,6 +36,9 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
     private int followers;
     private long bytes;
 
+    /** False if all invocations are known to have the same tenant, which saves searching them for every event. */
+    private boolean mixed;
+
     InvocationBuffer(int batchSize, long fillNanos) {
         this.batchSize = batchSize;
         this.fillNanos = fillNanos;
@@ -56,6 +59,7 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
                 invocation = new Invocation<>(
                         message, alone ? 0 : batchSize - 1, prefetched || predecessor != null, requestedAt, now);
                 if (predecessor == null) {
+                    noteTenant(invocation, invocations.peekLast());
                     invocations.add(invocation);
                 } else {
                     predecessor.room = 0;
@@ -67,6 +71,10 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
             previous = invocation;
             previousEnd = message.runEnd();
         }
+    }
+
+    private void noteTenant(Invocation<M> added, @Nullable Invocation<M> neighbour) {
+        mixed |= neighbour != null && !Objects.equals(added.tenant, neighbour.tenant);
     }
 
     /** The first message stands for the batch, because a failing tenant has it to itself. */
@@ -88,11 +96,15 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         return null;
     }
 
-    /** Moves the first matching invocation to the front, unless there is none. A batch that has room is left where it is. */
-    void promote(Predicate<Invocation<M>> filter) {
+    /** Moves the first invocation of another tenant to the front, if there is one. A batch that has room is left where it is. */
+    void promoteAnotherTenant() {
+        if (!mixed) {
+            return;
+        }
+        String tenant = invocations.getFirst().tenant;
         for (Iterator<Invocation<M>> all = invocations.iterator(); all.hasNext(); ) {
             Invocation<M> invocation = all.next();
-            if (filter.test(invocation)) {
+            if (!Objects.equals(tenant, invocation.tenant)) {
                 if (invocation.room == 0) {
                     all.remove();
                     invocations.addFirst(invocation);
@@ -100,6 +112,7 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
                 return;
             }
         }
+        mixed = false;
     }
 
     /** Removes the first invocation to start it. Its followers stay until {@link #onSucceeded} or {@link #onFailed}. */
@@ -120,6 +133,7 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
             invocation.next = null;
             next.room = 0; // its group can supply nothing until it is done
             followers--;
+            noteTenant(next, invocations.peekFirst());
             invocations.addFirst(next);
         }
     }

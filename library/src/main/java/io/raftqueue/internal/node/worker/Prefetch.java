@@ -109,6 +109,10 @@ final class Prefetch {
         return roundTripNanos() > Math.max(TimeUnit.MILLISECONDS.toNanos(1), 2 * handlingNanos);
     }
 
+    boolean isHandlingShorterThanRoundTrip() {
+        return handlingNanos < roundTripNanos();
+    }
+
     /** Returns whether a handler took so long that its run should wait for the response to its ack. */
     boolean isSlow(long nanos) {
         return nanos >= Math.max(MIN_HORIZON_NANOS, ROUND_TRIPS_OF_A_SLOW_HANDLER * roundTripNanos());

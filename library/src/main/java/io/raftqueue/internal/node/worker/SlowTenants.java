@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>So little is prefetched while a tenant's handler is slow. Until that shows, prefetched messages get at most half of
  * the handlers for one tenant, unless its last handler was quick and no other tenant was active since they were requested.
  * Beyond that half, the tenants that may be slow get one handler each and one more together, as the queue intends. Other
- * tenants' messages go ahead of those that must wait.
+ * tenants' messages go ahead of those beyond a share. Those wait in the buffer while their tenant's handlers take less
+ * than a round trip, and are otherwise released.
  *
  * @param <M> the message type
  */
@@ -96,19 +97,24 @@ final class SlowTenants<M extends HeldMessage> {
         if (first == null || !exceedsShare(first, concurrency, now)) {
             return first;
         }
-        buffer.promote(other -> !Objects.equals(first.tenant, other.tenant));
+        buffer.promoteAnotherTenant();
         return buffer.first();
     }
 
-    /** Returns which invocations to release instead of starting this one, or null if it may start. */
+    /** Returns which invocations to release instead of starting this one, or null if the worker keeps it. */
     @Nullable
     Predicate<Invocation<M>> surplus(Invocation<M> first, int concurrency, long now) {
-        return exceedsShare(first, concurrency, now)
-                ? invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant)
-                : lastHandler.refuse(first, concurrency);
+        if (!exceedsShare(first, concurrency, now)) {
+            return lastHandler.refuse(first, concurrency);
+        }
+        // Half of such handlers with prefetching do more than all of them with a round trip for each message.
+        boolean waits = prefetch.isHandlingShorterThanRoundTrip()
+                && count(running -> Objects.equals(first.tenant, running.tenant) && mayBeSlow(running, now)) == 0;
+        return waits ? null : invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant);
     }
 
-    private boolean exceedsShare(Invocation<M> first, int concurrency, long now) {
+    /** Returns whether this invocation must not start now. */
+    boolean exceedsShare(Invocation<M> first, int concurrency, long now) {
         int half = (concurrency + 1) / 2;
         if (!first.prefetched || !prefetch.isAutomatic() || tasks.running().size() < half) {
             return false;
@@ -141,7 +147,8 @@ final class SlowTenants<M extends HeldMessage> {
     }
 
     private boolean mayBeSlow(Invocation<M> running, long now) {
-        return !quick.contains(running.tenant) || prefetch.isOutlier(now - running.startedAt);
+        return (running.tenant != null && !quick.contains(running.tenant))
+                || prefetch.isOutlier(now - running.startedAt);
     }
 
     /** Counts the handlers that have not returned. */

@@ -658,7 +658,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private boolean canStartFirst(long now) {
         Invocation<M> first = firstIntact(now);
         boolean heldBack = shedding || suspects.holdsHandlers() || (isSequential() && buffer.awaitsSettlement());
-        if (first == null || heldBack || buffer.ready(now) == 0) {
+        if (first == null || heldBack || buffer.ready(now) == 0 || tenants.exceedsShare(first, concurrency, now)) {
             return false;
         }
         if (!first.isLeaseOver(now)) {
@@ -670,7 +670,7 @@ final class WorkerMachine<M extends HeldMessage> {
         return false;
     }
 
-    /** Returns the first invocation, after releasing those that are out of turn, cancelled, or beyond a tenant's share. */
+    /** Returns the first invocation, after releasing those that are out of turn, cancelled, or beyond a slow tenant's share. */
     private @Nullable Invocation<M> firstIntact(long now) {
         for (Invocation<M> first = tenants.next(concurrency, now);
                 first != null;

@@ -35,7 +35,7 @@ class HangingTenantModelTest {
 
         assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + SCHEDULES)
                         .filter(seed -> !new Schedule(options, seed).servesOtherTenant()))
-                .as("seeds with which one tenant got all handlers")
+                .as("seeds with which one tenant got all handlers, or the other starved")
                 .isEmpty();
     }
 
@@ -77,9 +77,14 @@ class HangingTenantModelTest {
         }
 
         boolean servesOtherTenant() {
+            long deadline = worker.now + Duration.ofSeconds(10).toNanos();
             // Any job might hang, so it is enough that the tenant has all handlers for a moment.
-            while (served < MESSAGES / 2 && hanging.running < worker.machine.concurrency()) {
+            while (served < MESSAGES / 2 && hanging.running < worker.machine.concurrency() && worker.now < deadline) {
                 scheduleEffects();
+                if (events.isEmpty()) {
+                    worker.pass(Duration.ofMillis(10)); // until the worker's timer
+                    continue;
+                }
                 Event next = events.remove();
                 worker.pass(Duration.ofNanos(next.at() - worker.now));
                 next.action().run();

@@ -57,6 +57,12 @@ class SlowTenantsTest {
         }
     }
 
+    private List<String> releases() {
+        return worker.actions().stream()
+                .filter(action -> action.startsWith("release"))
+                .toList();
+    }
+
     private int requested() {
         return worker.requests.stream().mapToInt(request -> request.max).sum();
     }
@@ -121,7 +127,44 @@ class SlowTenantsTest {
         worker.receive(messages);
 
         assertThat(startHandlers()).flatMap(ScriptedWorker::handled).containsExactly(101L, 102L, 105L);
-        assertThat(worker.actions()).containsExactly("release 103 104");
+        worker.pass(Duration.ofMillis(125));
+        assertThat(releases()).containsExactly("release 103 104");
+    }
+
+    @Test
+    void messagesBeyondTheShareWaitForQuickHandlers() {
+        receiveOneOfEach("other", "quick", "quick", "quick");
+        List<Task<Message>> running = startHandlers();
+
+        worker.succeed(running.get(1));
+
+        assertThat(ScriptedWorker.handled(running.get(1))).containsExactly(104L);
+        assertThat(releases()).isEmpty();
+    }
+
+    @Test
+    void theyAreReleasedOnceThoseHandlersProveSlow() {
+        receiveOneOfEach("other", "quick", "quick", "quick");
+        assertThat(startHandlers()).hasSize(3);
+
+        worker.pass(Duration.ofMillis(125));
+
+        assertThat(worker.actions()).containsExactly("release 104");
+    }
+
+    @Test
+    void theyAreReleasedAtOnceIfHandlersTakeLongerThanARoundTrip() {
+        receive("quick", 1);
+        Task<Message> task = startHandlers().get(0);
+        worker.pass(Duration.ofMillis(5));
+        worker.succeed(task);
+        worker.confirm();
+        worker.actions();
+
+        receiveOneOfEach("other", "quick", "quick", "quick");
+
+        assertThat(startHandlers()).hasSize(3);
+        assertThat(worker.actions()).containsExactly("release 104");
     }
 
     /** The queue passed over the other tenant because of its lease, so the quick jobs show nothing about its backlog. */
