@@ -109,8 +109,12 @@ final class Prefetch {
         return roundTripNanos() > Math.max(TimeUnit.MILLISECONDS.toNanos(1), 2 * handlingNanos);
     }
 
-    boolean isHandlingShorterThanRoundTrip() {
-        return handlingNanos < roundTripNanos();
+    /**
+     * Returns how long a handler may run while messages beyond its tenant's share wait for it, or 0. If handlers take less
+     * than a round trip, half of them with prefetching do more than all of them with a round trip for each message.
+     */
+    long shareWaitNanos() {
+        return handlingNanos < roundTripNanos() ? Math.max(MIN_HORIZON_NANOS, roundTripNanos()) : 0;
     }
 
     /** Returns whether a handler took so long that its run should wait for the response to its ack. */

@@ -40,6 +40,9 @@ final class SlowTenants<M extends HeldMessage> {
     /** Bridges the time from the end of a slow handler until the tenant's next one proves slow. */
     private final Deadline prefetchPause = new Deadline();
 
+    /** When the messages beyond a share are released, unless their tenant's handlers have returned. */
+    private final Deadline waitEnd = new Deadline();
+
     SlowTenants(Prefetch prefetch, HandlerTasks<M> tasks, InvocationBuffer<M> buffer) {
         this.buffer = buffer;
         this.prefetch = prefetch;
@@ -107,10 +110,33 @@ final class SlowTenants<M extends HeldMessage> {
         if (!exceedsShare(first, concurrency, now)) {
             return lastHandler.refuse(first, concurrency);
         }
-        // Half of such handlers with prefetching do more than all of them with a round trip for each message.
-        boolean waits = prefetch.isHandlingShorterThanRoundTrip()
-                && count(running -> Objects.equals(first.tenant, running.tenant) && mayBeSlow(running, now)) == 0;
-        return waits ? null : invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant);
+        long wait = remainingWait(first.tenant, now);
+        if (wait > 0) {
+            waitEnd.setNoLaterThan(now + wait);
+            return null;
+        }
+        return invocation -> invocation.prefetched && Objects.equals(first.tenant, invocation.tenant);
+    }
+
+    /** Returns how much longer the messages beyond this tenant's share may wait for its running handlers. */
+    private long remainingWait(@Nullable String tenant, long now) {
+        long longest = 0;
+        for (Task<M> task : tasks.running()) {
+            Invocation<M> running = task.invocation();
+            if (running.state != Invocation.State.RETURNED && Objects.equals(tenant, running.tenant)) {
+                longest = Math.max(longest, now - running.startedAt);
+            }
+        }
+        return isUnproven(tenant) ? 0 : prefetch.shareWaitNanos() - longest;
+    }
+
+    void tick(long now) {
+        waitEnd.expire(now);
+    }
+
+    /** Returns the time until messages beyond a share have waited long enough, or {@code Long.MAX_VALUE}. */
+    long untilDue(long now) {
+        return waitEnd.remaining(now);
     }
 
     /** Returns whether this invocation must not start now. */
@@ -123,10 +149,9 @@ final class SlowTenants<M extends HeldMessage> {
         if (tenant != null && first.messages.size() == 1 && exceedsJointShare(tenant, half, now)) {
             return true;
         }
-        boolean unproven = tenant != null && !quick.contains(tenant);
         // The queue passes over a tenant that holds leases, so only a later request shows that it has no backlog.
         boolean competes = activity.hasOtherSince(tenant, first.requestedAt);
-        return (unproven || (competes && first.messages.size() == 1)) // a batch may mix tenants
+        return (isUnproven(tenant) || (competes && first.messages.size() == 1)) // a batch may mix tenants
                 && count(running -> Objects.equals(tenant, running.tenant)) >= half;
     }
 
@@ -147,8 +172,11 @@ final class SlowTenants<M extends HeldMessage> {
     }
 
     private boolean mayBeSlow(Invocation<M> running, long now) {
-        return (running.tenant != null && !quick.contains(running.tenant))
-                || prefetch.isOutlier(now - running.startedAt);
+        return isUnproven(running.tenant) || prefetch.isOutlier(now - running.startedAt);
+    }
+
+    private boolean isUnproven(@Nullable String tenant) {
+        return tenant != null && !quick.contains(tenant);
     }
 
     /** Counts the handlers that have not returned. */

@@ -537,6 +537,7 @@ final class WorkerMachine<M extends HeldMessage> {
         extensions.tick(now);
         settlements.retryDue(now);
         requests.tick(now);
+        tenants.tick(now);
         if (prefetchCheck.expire(now)) {
             releaseStalePrefetch(now);
         }
@@ -754,6 +755,7 @@ final class WorkerMachine<M extends HeldMessage> {
         delay = Math.min(delay, Math.min(acks.untilDue(now), prefetchCheck.remaining(now)));
         delay = Math.min(delay, Math.min(requests.untilDue(now), tasks.untilDue(now)));
         delay = Math.min(delay, Math.min(extensions.untilDue(now), suspects.untilDue(now)));
+        delay = Math.min(delay, tenants.untilDue(now));
         wake.expire(now - LeaseExtensions.MAX_CHECK_INTERVAL_NANOS); // scheduling may have failed for lack of memory
         if (delay < wake.remaining(now) && wake.remaining(now) > 0) {
             wake.setNoLaterThan(now + delay);

@@ -127,7 +127,7 @@ class SlowTenantsTest {
         worker.receive(messages);
 
         assertThat(startHandlers()).flatMap(ScriptedWorker::handled).containsExactly(101L, 102L, 105L);
-        worker.pass(Duration.ofMillis(125));
+        worker.pass(Duration.ofMillis(10));
         assertThat(releases()).containsExactly("release 103 104");
     }
 
@@ -147,8 +147,10 @@ class SlowTenantsTest {
         receiveOneOfEach("other", "quick", "quick", "quick");
         assertThat(startHandlers()).hasSize(3);
 
-        worker.pass(Duration.ofMillis(125));
+        worker.pass(Duration.ofMillis(9));
+        assertThat(worker.actions()).isEmpty();
 
+        worker.pass(Duration.ofMillis(1));
         assertThat(worker.actions()).containsExactly("release 104");
     }
 
