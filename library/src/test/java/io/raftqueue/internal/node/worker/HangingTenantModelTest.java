@@ -124,7 +124,7 @@ class HangingTenantModelTest {
         private long inAbout(int micros) {
             long delay =
                     micros + random.nextInt(micros) + (random.nextInt(stallsOneIn) == 0 ? random.nextInt(10_000) : 0);
-            return worker.now + 1_000 * delay;
+            return worker.now + 1_000L * delay;
         }
 
         private void at(long time, Runnable action) {
