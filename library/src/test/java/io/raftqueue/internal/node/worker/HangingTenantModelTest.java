@@ -122,8 +122,10 @@ class HangingTenantModelTest {
 
         /** Returns a time that is sometimes up to 10 ms later. */
         private long inAbout(int micros) {
-            long delay =
-                    micros + random.nextInt(micros) + (random.nextInt(stallsOneIn) == 0 ? random.nextInt(10_000) : 0);
+            int delay = micros + random.nextInt(micros);
+            if (random.nextInt(stallsOneIn) == 0) {
+                delay += random.nextInt(10_000);
+            }
             return worker.now + 1_000L * delay;
         }
 
