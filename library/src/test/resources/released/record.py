@@ -92,11 +92,11 @@ class Node:
             return False
 
 
-def wait_until(condition):
+def wait_until(condition, interval=0.1):
     deadline = time.monotonic() + 120
     while not condition():
         assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.1)
+        time.sleep(interval)
 
 
 @contextlib.contextmanager
@@ -508,8 +508,8 @@ def record(name, requests, directories, prepare=lambda node, days: None, options
 
 def archive(directory):
     with zipfile.ZipFile(f"{OUT}-{directory}.zip", "w", zipfile.ZIP_DEFLATED) as out:
-        for file in sorted(Path(directory).iterdir()):
-            out.write(file, file.name)
+        for file in sorted(Path(directory).rglob("*")):
+            out.write(file, file.relative_to(directory))
 
 
 def record_directories(prefix="", *options):
@@ -568,6 +568,51 @@ def record_running_redrive():
     assert in_snapshot < moved < 180, f"the redrive was at {moved} of 200 when the node stopped: try again"
 
 
+def record_cluster():
+    """Records a killed cluster: node01 is intact, node02 has recorded damage, node03 is rejoining, and node04 is a standby."""
+    nodes = {f"node0{number}": Node(free_port()) for number in (1, 2, 3, 4)}
+    raft = {name: f"127.0.77.1:{free_port()}" for name in nodes}  # a copy may dial these addresses, at which no test listens
+    members = ",".join(f"{name}={raft[name]}" for name in list(nodes)[:3])
+    processes = {}
+
+    def start(name):
+        processes[name] = subprocess.Popen(java(0) + [
+            f"-id={name}", f"-dir=cluster/{name}", f"-raddr={raft[name]}", f"-haddr=localhost:{nodes[name].port}",
+            f"-members={members}", "-voters=3"], stdout=subprocess.DEVNULL)
+
+    def kill(*names):
+        for name in names:
+            processes[name].kill()
+        for name in names:
+            processes[name].wait()
+
+    try:
+        for name in nodes:
+            start(name)
+        wait_until(lambda: all(node.is_ready() for node in nodes.values()))
+        node = nodes["node02"]
+        node.do(rest("POST /queues/mails/messages:batch", ["before", "the damaged message", "after"]))
+        for _ in range(20):  # only a sealed segment is repaired
+            node.do(rest("POST /queues/filler/messages", "x" * 1_000_000))
+        node.do(rest("POST /snapshot"))
+        node.do(rest("POST /queues/mails/messages:batch", ["in the log"]))
+
+        kill("node03")
+        Path("cluster/node03/raft-state").unlink()
+        start("node03")
+        wait_until(Path("cluster/node03/damaged-node.id").exists, interval=0.001)
+        kill(*nodes)
+        assert Path("cluster/node03/rejoin").exists(), "node03 had rejoined when it was killed: try again"
+
+        segment = Path("cluster/node02/log-000000000001.seg")
+        segment.write_bytes(segment.read_bytes().replace(b"the damaged", b"THE DAMAGED"))
+        start("node02")
+        wait_until(lambda: Path("cluster/node02/FORMAT").read_text() != Path("cluster/node01/FORMAT").read_text())
+    finally:
+        kill(*processes)
+    archive("cluster")
+
+
 with tempfile.TemporaryDirectory() as temporary:
     os.chdir(temporary)
     queues, requests = record_directories()
@@ -587,3 +632,4 @@ with tempfile.TemporaryDirectory() as temporary:
     record_directories("jgroups-raft-", "-engine=jgroups-raft")
     record_directories("own-stack-", f"-jgroups-stack={OUT}-stack.xml")
     record_running_redrive()
+    record_cluster()

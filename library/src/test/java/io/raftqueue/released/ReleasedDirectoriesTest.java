@@ -82,7 +82,9 @@ class ReleasedDirectoriesTest {
 
     private void unpack(ZipInputStream in) throws IOException {
         for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
-            if (!entry.isDirectory()) {
+            if (entry.isDirectory()) {
+                Files.createDirectories(directory.resolve(entry.getName()));
+            } else {
                 Files.copy(in, directory.resolve(entry.getName()));
             }
         }
@@ -284,6 +286,59 @@ class ReleasedDirectoriesTest {
                     .extracting(Message::payload)
                     .isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
         }
+    }
+
+    /** The cluster was killed while node02 had recorded damage, node03 was rejoining, and node04 was a standby. */
+    @ParameterizedTest
+    @ReleasesSince("dbcc26be")
+    @Tag("gate")
+    void aClusterFinishesItsRepairsAndKeepsItsStandby(String release) throws Exception {
+        try (InputStream in = resource(release + "-cluster.zip")) {
+            unpack(new ZipInputStream(in));
+        }
+        assertThat(directory.resolve("node02/FORMAT")).hasContent("raftqueue-data 5");
+        assertThat(directory.resolve("node03/rejoin")).exists();
+        List<Integer> ports = FreePorts.of(4);
+
+        try (RaftNode standby = startMember(4, ports);
+                RaftNode damaged = startMember(2, ports);
+                RaftNode intact = startMember(1, ports)) {
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(standby.status().members())
+                            .map(member -> member.id() + (member.voter() ? " votes" : ""))
+                            .containsExactlyInAnyOrder("node01 votes", "node02 votes", "node03 votes", "node04"));
+            assertHasAllMails(damaged, "node02");
+
+            // A rejoining node replaces its former self only at the same address, but the test must use free ports.
+            intact.remove("node03", false, Duration.ofMinutes(1)).join();
+            try (RaftNode rejoining = startMember(3, ports)) {
+                assertHasAllMails(rejoining, "node03");
+                assertHasAllMails(standby, "node04");
+            }
+        }
+    }
+
+    private void assertHasAllMails(RaftNode node, String id) throws InterruptedException {
+        Path own = directory.resolve(id);
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(own.resolve("FORMAT")).hasContent("raftqueue-data 1"));
+        assertThat(own).isDirectoryNotContaining("glob:**/{rejoin,damaged-*}");
+        node.awaitReady(Duration.ofMinutes(1));
+        assertThat(node.queue("mails", String.class).browse(10))
+                .map(Message::payload)
+                .containsExactly("before", "the damaged message", "after", "in the log");
+    }
+
+    private RaftNode startMember(int number, List<Integer> ports) {
+        return RaftNode.builder()
+                .id("node0" + number)
+                .raftAddress("localhost:" + ports.get(number - 1))
+                .members(IntStream.rangeClosed(1, 3)
+                        .mapToObj(listed -> "node0" + listed + "=localhost:" + ports.get(listed - 1))
+                        .toArray(String[]::new))
+                .voters(3)
+                .directory(directory.resolve("node0" + number))
+                .start();
     }
 
     private static void assertResponses(String recorded, RaftNode node) throws Exception {

@@ -180,7 +180,12 @@ final class OperatorSurface {
             "POST /queues/reports/messages/{id}/cancel",
             "POST /queues/reports/deliveries/{receipt}/extend?lease=2h",
             "POST /queues/reports/deliveries/{receipt}/progress {\"progress\":2}",
-            "POST /queues/reports/deliveries/{receipt}/release?delay=5m");
+            "POST /queues/reports/deliveries/{receipt}/release?delay=5m",
+            "POST /queues/reports/messages cancelled",
+            "POST /queues/reports/lease?lease=1h",
+            "POST /queues/reports/messages/{id}/cancel",
+            "GET /queues/reports/messages/{id}",
+            "GET /queues/reports/messages/{id}/outcome");
 
     /** Run in this order against that node, with their output in a pipe. Append new commands at the end. */
     private static final List<String> COMMANDS = List.of(

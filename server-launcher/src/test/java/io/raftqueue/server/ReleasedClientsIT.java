@@ -137,6 +137,13 @@ class ReleasedClientsIT {
     }
 
     @ParameterizedTest
+    @ReleasesSince(value = "dbcc26be", live = true)
+    void itsJavaClientUsesLevel11(String release) throws Exception {
+        start(release);
+        assertPrints(Level11Program.class, Level11Program.EXPECTED);
+    }
+
+    @ParameterizedTest
     @ReleasesSince(value = "2d4fa509", live = true)
     void itsCommandsMoveMessagesAndInspectTheCluster(String release) throws Exception {
         start(release);
@@ -194,6 +201,35 @@ class ReleasedClientsIT {
 
     private Launch launch() {
         return Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower)));
+    }
+
+    /** Uses what release dbcc26be added to the client, and no newer API. */
+    static final class Level11Program {
+        static final List<String> EXPECTED = List.of("LEASED, cancelled false", "LEASED, cancelled true");
+
+        private Level11Program() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()));
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to("http://" + args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                RaftQueue<String> videos = client.queue("videos", PayloadCodec.string());
+                videos.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
+                long id = videos.send("encode");
+                Delivery<String> running = videos.lease();
+                print(videos.outcome(id));
+                videos.cancel(id);
+                print(videos.outcome(id));
+                running.release();
+            }
+        }
+
+        private static void print(MessageOutcome outcome) {
+            System.out.println(outcome.state() + ", cancelled " + outcome.isCancelled());
+        }
     }
 
     /** Uses what release 2b81866c added to the client, and no newer API. */

@@ -13,6 +13,7 @@ import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.server.ReleasedClientsIT.Level10Program;
+import io.raftqueue.server.ReleasedClientsIT.Level11Program;
 import io.raftqueue.server.ReleasedClientsIT.Level7Program;
 import io.raftqueue.server.ReleasedClientsIT.Level8Program;
 import io.raftqueue.server.ReleasedClientsIT.Level9Program;
@@ -235,6 +236,9 @@ class ReleasedNodesIT {
         }
         if (Releases.since("2b81866c").contains(release)) {
             assertPrints(Level10Program.class, cluster.httpAddress(2), Level10Program.EXPECTED);
+        }
+        if (Releases.since("dbcc26be").contains(release)) {
+            assertPrints(Level11Program.class, cluster.httpAddress(2), Level11Program.EXPECTED);
         }
         awaitEqualHashes(cluster);
     }

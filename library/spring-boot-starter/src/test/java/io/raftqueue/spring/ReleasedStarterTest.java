@@ -201,6 +201,9 @@ public class ReleasedStarterTest {
 
         for (String line : recorded(release, "handover.tsv")) {
             String[] note = line.split("\t");
+            if (note[1].endsWith(" may be claimed")) {
+                continue; // this marker has expired when its note becomes ready
+            }
             node.queue("billing.handover", PayloadCodec.string())
                     .send(note[1], SendOptions.none().name(note[0]).timeToLive(Duration.ofMinutes(20)));
         }

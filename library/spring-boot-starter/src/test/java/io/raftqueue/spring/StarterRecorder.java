@@ -4,6 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftqueue.Delivery;
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -174,12 +177,16 @@ final class StarterRecorder {
                 "raftqueue.queues.billing.lease=" + lease);
     }
 
-    /** Returns the name and the text of each note that a withdrawn canary leaves, separated by a tab. */
+    /** Returns the name and the text of each note and marker that a withdrawn canary leaves, separated by a tab. */
     private static List<String> handoverNotes(Applications applications) {
         RaftNode node = applications.closeLater(RaftNode.temporary());
         startSubscriber(applications, node, "type=paid", "5m").close();
         startSubscriber(applications, node, CANARY_FILTER, CANARY_LEASE).close();
-        return node.queue("billing.handover", PayloadCodec.string()).browse(10).stream()
+        return node
+                .queue("billing.handover", PayloadCodec.string())
+                .inspect(EnumSet.of(MessageState.READY, MessageState.DELAYED), 0, 10)
+                .stream()
+                .map(MessageStatus::message)
                 .map(note -> note.name() + "\t" + note.payload())
                 .toList();
     }

@@ -57,7 +57,7 @@ public final class CommandCodec {
     /** The format level of the seventh release. */
     public static final int LEVEL_10 = 10;
 
-    /** The format level of 0.7.0, which may grow until that is released. */
+    /** The format level of the eighth release. */
     public static final int LEVEL_11 = 11;
 
     /** The level that every release supports, and so the one to assume for an unknown member. */

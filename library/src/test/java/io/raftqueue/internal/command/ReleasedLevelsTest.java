@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 public class ReleasedLevelsTest {
-    public static final int RELEASED = CommandCodec.LEVEL_10;
+    public static final int RELEASED = CommandCodec.LEVEL_11;
     public static final String ADVICE =
             "levels up to " + RELEASED + " are released: anything new or changed belongs to level " + (RELEASED + 1);
 

@@ -106,6 +106,10 @@ class ReleasedHistoriesTest {
         "10, 2, 5, 5714271c-6959f76f",
         "10, 3, 5, d5c748e8-0b658941",
         "10, 4, 5, e15abcfa-e1a7d36a",
+        "11, 1, 5, a792f05e-7d405e8e",
+        "11, 2, 5, a2f0f34b-9a753384",
+        "11, 3, 5, eee80f32-58fc7aec",
+        "11, 4, 5, e09c6529-b63d79a0",
     })
     void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
         assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
@@ -141,6 +145,10 @@ class ReleasedHistoriesTest {
         "10, 12, 60, 968786ab-1705be3e",
         "10, 21, 4000, 98378bc9-c7f3ee56",
         "10, 22, 4000, 63ff9442-24a05cb6",
+        "11, 11, 60, 0afeabc7-ffd4ab35",
+        "11, 12, 60, 7ccbc3f6-941b5455",
+        "11, 21, 4000, 33b12a74-0d571a4f",
+        "11, 22, 4000, 5e962d97-87378cf9",
     })
     @Tag("gate")
     void replayOfLargeBatchesMatchesTheRelease(int level, long seed, int size, String checksums) {
@@ -197,6 +205,22 @@ class ReleasedHistoriesTest {
         script.apply(move);
 
         assertThat("%08x".formatted(script.checksum.getValue())).isEqualTo("25606084");
+    }
+
+    /** Random histories remove no members. */
+    @Test
+    void closedSessionsOfLevel11MatchTheRelease() {
+        var state = new QueueState(1);
+        for (int index = 1; index <= 1_100; index++) {
+            var member = new UUID(index % 7, index);
+            state.retainSessions(Set.of(member));
+            var batch = new CommandBatch(11, member, index, 1, List.of(new Command.Purge("q0")));
+            assertThat(state.apply(index, index, batch, Changes.NONE)).isInstanceOf(BatchResult.Applied.class);
+        }
+
+        var checksum = new CRC32();
+        checksum.update(state.snapshot());
+        assertThat("%08x".formatted(checksum.getValue())).isEqualTo("b2009c12");
     }
 
     /** Applies batches of level 8, and keeps a checksum of their results and of the state after each. */
@@ -325,7 +349,7 @@ class ReleasedHistoriesTest {
                 case 7 -> level7Command();
                 case 8 -> level8Command();
                 case 9 -> level9Command();
-                case 10 -> level10Command();
+                case 10, 11 -> level10Command();
                 default -> anyCommand();
             };
         }

@@ -63,7 +63,9 @@ class ReleasedRulesTest {
                     Rule.WEIGHS_LEASES,
                     Rule.NAMES_THROUGH_TOPICS,
                     Rule.KEEPS_OUTCOME_KEYS,
-                    Rule.LIMITS_TAKES_OF_REQUEST));
+                    Rule.LIMITS_TAKES_OF_REQUEST),
+            11,
+            List.of(Rule.OVERTAKES_ONE_AT_A_TIME, Rule.LIMITS_CLOSED_SESSIONS));
 
     @Test
     void rulesAreFrozen() {

@@ -317,6 +317,9 @@ class HandoverTest {
         stop(start(GREEN));
         RaftQueue<String> notes = queue("billing.handover");
         assertThat(notes.inspect(EnumSet.of(MessageState.READY), 0, 10)).isEmpty();
+        assertThat(notes.inspect(EnumSet.of(MessageState.DELAYED), 0, 10))
+                .map(note -> note.message().name() + "\t" + note.message().payload())
+                .containsExactlyInAnyOrderElementsOf(ReleasedStarterTest.recorded("dbcc26be", "handover.tsv"));
 
         TestClock.of(node).advance(CLAIM_TIME);
 
