@@ -136,7 +136,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: node
-          image: raftqueue:0.7.0
+          image: raftqueue:0.8.0
           env:
             - name: RAFTQUEUE_ID
               valueFrom:
