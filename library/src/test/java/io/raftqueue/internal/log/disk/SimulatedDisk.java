@@ -57,6 +57,7 @@ public final class SimulatedDisk implements DiskDirectory {
     private final Map<String, SimulatedContent> names = new TreeMap<>();
     private final List<NameChange> unsynced = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
+    private final ReadFaults readFaults = new ReadFaults(this);
     private final boolean tracing;
     private String rejectedPrefix;
     private long capacity = Long.MAX_VALUE / 4;
@@ -83,6 +84,10 @@ public final class SimulatedDisk implements DiskDirectory {
         faultAt = n == 0 ? -1 : operations + n;
         fault = newFault;
         return this;
+    }
+
+    public ReadFaults readFaults() {
+        return readFaults;
     }
 
     public SimulatedDisk capacity(long bytes) {
@@ -196,6 +201,18 @@ public final class SimulatedDisk implements DiskDirectory {
         durableNames.remove(name);
     }
 
+    /** Takes a file out of the directory, and returns the action that puts it back. Its open handles keep working. */
+    Runnable moveAway(String name) {
+        SimulatedContent content = names.get(name);
+        remove(name);
+        return () -> {
+            if (content != null && !names.containsKey(name)) {
+                content.linked = true;
+                add(name, content);
+            }
+        };
+    }
+
     private void unlink(SimulatedContent removed) {
         if (removed != null) {
             removed.linked = false;
@@ -251,6 +268,7 @@ public final class SimulatedDisk implements DiskDirectory {
 
     @Override
     public DiskFile open(String name) throws IOException {
+        readFaults.before(ReadFaults.Operation.OPEN, name);
         SimulatedContent content = names.get(name);
         if (content == null) {
             throw new FileNotFoundException(name);
@@ -281,7 +299,18 @@ public final class SimulatedDisk implements DiskDirectory {
 
     @Override
     public List<String> list() {
+        try {
+            readFaults.before(ReadFaults.Operation.LIST, ReadFaults.DIRECTORY);
+        } catch (IOException injected) {
+            SimulatedDisk.<RuntimeException>throwUndeclared(injected);
+        }
         return List.copyOf(names.keySet());
+    }
+
+    /** The log calls {@link #list} through the interface, which declares the exception. Tests call it without faults. */
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> void throwUndeclared(Exception failure) throws E {
+        throw (E) failure;
     }
 
     @Override
@@ -343,7 +372,8 @@ public final class SimulatedDisk implements DiskDirectory {
         }
 
         @Override
-        public long size() {
+        public long size() throws IOException {
+            readFaults.before(ReadFaults.Operation.SIZE, name);
             return content.size;
         }
 
@@ -371,11 +401,13 @@ public final class SimulatedDisk implements DiskDirectory {
             if (off) {
                 throw new PowerCut(operations);
             }
+            readFaults.before(ReadFaults.Operation.READ, name);
             if (position >= content.size) {
                 return -1;
             }
             int length = (int) Math.min(target.remaining(), content.size - position);
             content.read(target, (int) position, length);
+            readFaults.afterRead(target, length);
             return length;
         }
 
