@@ -177,7 +177,7 @@ final class BodyCollector {
                 return UNREADABLE;
             }
             byte[] payload = new byte[cursor.header().length()];
-            file.file().readFully(ByteBuffer.wrap(payload), cursor.recordStart() + RecordFormat.HEADER_BYTES);
+            Rereads.confirmed(file.file(), ByteBuffer.wrap(payload), cursor.recordStart() + RecordFormat.HEADER_BYTES);
             CRC32C crc = cursor.startChecksum();
             crc.update(payload, 0, payload.length);
             int difference = (int) crc.getValue() ^ cursor.header().checksum();

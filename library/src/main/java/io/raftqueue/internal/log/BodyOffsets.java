@@ -153,8 +153,7 @@ final class BodyOffsets {
                 file.file(), SegmentHeader.BYTES, file.end(), parts.checksum, StateInFile.CHUNK_BYTES);
         byte[] encoded = new byte[SLOT_BYTES];
         for (int record = 0; record < slots.length; record++) {
-            if (cursor.next() != SegmentCursor.ReadResult.RECORD
-                    || cursor.entry().index() != file.firstIndex() + record) {
+            if (!nextIsReadable(cursor) || cursor.entry().index() != file.firstIndex() + record) {
                 return 0;
             }
             byte[] payload = cursor.entry().payload();
@@ -176,6 +175,14 @@ final class BodyOffsets {
         }
         out.flush();
         return out.size();
+    }
+
+    private static boolean nextIsReadable(SegmentCursor cursor) {
+        try {
+            return cursor.nextConfirmed() == SegmentCursor.ReadResult.RECORD;
+        } catch (IOException unreadable) {
+            return false; // the offsets are optional, and the verification reports the file
+        }
     }
 
     private static int records(Segment file) {

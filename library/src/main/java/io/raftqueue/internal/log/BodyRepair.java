@@ -9,13 +9,47 @@ import java.util.List;
  * Each step is complete in itself, so a repair continues after a crash wherever it was. All methods block, and are thread-safe.
  */
 public final class BodyRepair {
-    /** The bodies of one step. Files of this size are merged later. */
-    private static final long STEP_BYTES = 2 << 20;
+    /** The bodies of one step, which a slow link must carry within the response timeout. Files of this size are merged later. */
+    private static final long STEP_BYTES = 512 << 10;
+
+    private static final int MAX_RANGES_PER_STEP = 2_048;
 
     private final LogComponents parts;
 
     BodyRepair(LogComponents parts) {
         this.parts = parts;
+    }
+
+    /** Returns as many ranges as one step takes. */
+    public static List<MessageRange> firstOf(List<MessageRange> wanted) {
+        return wanted.subList(0, Math.min(MAX_RANGES_PER_STEP, wanted.size()));
+    }
+
+    /** Begins a verification of the damaged files. */
+    public LogVerifier recheck() {
+        return new LogVerifier(parts, true);
+    }
+
+    /** Whether a snapshot is likely to fit without the reserve. */
+    public boolean hasSpaceForSnapshot(DiskStats disk) {
+        return disk.usableBytes() >= parts.snapshots.newestBytes() + margin();
+    }
+
+    /**
+     * Throws unless sends would still be accepted after copies of this size have replaced the damaged files. Those of a topic are larger,
+     * because each subscriber gets its own.
+     */
+    public void requireSpaceForCopies(long bytes, DiskStats disk) {
+        long growth = bytes
+                - parts.damage
+                        .files()
+                        .filter(file -> file.damaged)
+                        .mapToLong(file -> file.capacity)
+                        .sum();
+        if (growth > Math.max(0, disk.usableBytes() - disk.watermarkBytes())) {
+            throw noSpace(new DiskFullException(
+                    "their copies need " + bytes + " bytes; they are read from the damaged files meanwhile"));
+        }
     }
 
     /** Returns the missing bodies, ordered by queue and ID. */
@@ -27,6 +61,20 @@ public final class BodyRepair {
         } finally {
             parts.snapshots.publishing.unlock();
         }
+    }
+
+    /** Returns the missing bodies that are not known to be unreadable. */
+    public List<MessageRange> readable() {
+        return MessageRange.without(missing(), parts.damage.status().unreadable());
+    }
+
+    /** Whether this log can read the first of these bodies. */
+    public boolean isFirstReadable(List<MessageRange> wanted) {
+        return !wanted.isEmpty()
+                && !read(List.of(new MessageRange(
+                                wanted.get(0).queueUid(), wanted.get(0).firstId(), 1)))
+                        .intact()
+                        .isEmpty();
     }
 
     /** Returns what this log holds of the first of the wanted bodies. */
@@ -57,24 +105,34 @@ public final class BodyRepair {
         write(supplied.trusted(wanted, own.corrected()));
     }
 
+    private long margin() {
+        return SegmentPreallocator.margin(parts.options.segmentBytes());
+    }
+
+    private NoSpaceException noSpace(DiskFullException full) {
+        return new NoSpaceException(
+                "not enough disk space for the repaired messages in " + parts.disk.path() + " (" + full.getMessage()
+                        + ")",
+                full);
+    }
+
     private void write(List<byte[]> records) {
-        // Takes wait for the repair, so it may use most of the space that is kept for draining.
-        long keptFree = SegmentPreallocator.margin(parts.options.segmentBytes()) / 4;
+
         parts.snapshots.publishing.lock();
         try {
             parts.gate.check();
-            parts.reserve.useFor(() -> {
-                try (Compaction copy = new Compaction(parts, keptFree, bytes -> {})) {
-                    copy.write(records);
-                    copy.publish();
-                }
-            });
+            // Takes may wait for the repair, so it may pass the watermark. It leaves what draining needs.
+            long forDraining =
+                    Math.min(parts.options.watermarkOf(parts.disk.totalBytes()) / 2, 2 * parts.reserve.bytes());
+            long keptFree =
+                    Math.max(margin(), forDraining) + parts.reserve.missingBytes() + parts.snapshots.spaceForNext();
+            try (Compaction copy = new Compaction(parts, keptFree, bytes -> {})) {
+                copy.write(records);
+                copy.publish();
+            }
             parts.damage.refresh();
         } catch (DiskFullException e) {
-            throw new NoSpaceException(
-                    "not enough disk space for the repaired messages in " + parts.disk.path() + " (" + e.getMessage()
-                            + ")",
-                    e);
+            throw noSpace(e);
         } catch (IOException e) {
             throw parts.gate.fail("storing repaired messages", e);
         } finally {

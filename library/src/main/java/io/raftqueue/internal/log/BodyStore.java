@@ -44,7 +44,7 @@ final class BodyStore {
             List<byte[]> bodies = bodies(queueUid, id, 0);
             return bodies == null ? null : bodies.get(0);
         } catch (MissingBodiesException missing) {
-            throw parts.damage.forCaller(missing);
+            throw parts.damage.forCaller(queueUid, missing);
         }
     }
 
@@ -206,7 +206,7 @@ final class BodyStore {
         try {
             return readRecord(wanted);
         } catch (MissingBodiesException missing) {
-            throw parts.damage.forCaller(missing);
+            throw parts.damage.forCaller(wanted.queueUid(), missing);
         }
     }
 

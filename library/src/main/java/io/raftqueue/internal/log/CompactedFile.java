@@ -48,7 +48,7 @@ final class CompactedFile {
             segment.forgetOnDelete(records.metadata);
             long summaryEnd = header.capacity() - FOOTER_BYTES;
             ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
-            file.readFully(footer, summaryEnd);
+            Rereads.confirmed(file, footer, summaryEnd);
             long start = footer.getLong(0);
             RunTable.Region runs = start < SegmentHeader.BYTES
                     ? null
@@ -126,7 +126,7 @@ final class CompactedFile {
             if (bodies != null) {
                 return bodies;
             }
-            byte[] payload = payload(location.entry(), gate, path);
+            byte[] payload = payload(location.entry(), path);
             if (record != null) {
                 CompactedRecord.remember(record.checksums, payload);
             }
@@ -136,36 +136,29 @@ final class CompactedFile {
 
     /** Returns the payload of a record, or null if the file was deleted. */
     byte @Nullable [] read(long ordinal, FailureGate gate, String path) {
-        return withFile(gate, () -> payload(ordinal, gate, path));
+        return withFile(gate, () -> payload(ordinal, path));
     }
 
-    private byte[] payload(long ordinal, FailureGate gate, String path) throws IOException {
+    private byte[] payload(long ordinal, String path) throws IOException {
         SegmentCursor cursor = records.before(segment, ordinal, RecordFinder.POINT_BUFFER);
         if (cursor.next() != SegmentCursor.ReadResult.RECORD || cursor.entry().index() != ordinal) {
-            throw gate.failRead(
+            throw new CorruptLogException(
+                    path,
                     segment.name,
-                    "reading a compacted body",
-                    new CorruptLogException(
-                            path,
-                            segment.name,
-                            cursor.recordStart(),
-                            "compacted record " + ordinal + " should be there: " + cursor.failureReason(),
-                            null));
+                    cursor.recordStart(),
+                    "compacted record " + ordinal + " should be there: " + cursor.failureReason(),
+                    null);
         }
         return cursor.entry().payload();
     }
 
-    private interface FileRead<T> {
-        T run() throws IOException;
-    }
-
-    private <T> @Nullable T withFile(FailureGate gate, FileRead<T> read) {
+    private <T> @Nullable T withFile(FailureGate gate, Rereads.Read<T> read) {
         if (!segment.acquire()) {
             return null;
         }
         try {
-            return read.run();
-        } catch (IOException e) {
+            return Rereads.onFailure(read);
+        } catch (IOException | CorruptLogException e) {
             if (segment.isClosed()) {
                 return null; // as in LogReader
             }

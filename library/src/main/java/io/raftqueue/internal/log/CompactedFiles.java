@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The compacted files, oldest first. The {@link MessageIndex} knows which one a message is read from. */
 final class CompactedFiles {
+    private static final long SEQUENCE_GAP = 1_000_000;
+
     private final LogComponents parts;
     private volatile List<CompactedFile> files = List.of();
     private final Map<Segment, CompactedFile> bySegment = new ConcurrentHashMap<>();
@@ -61,13 +63,18 @@ final class CompactedFiles {
                 CompactedFileWriter copy = newWriter(0)) {
             var cursor = new SegmentCursor(
                     file, SegmentHeader.BYTES, file.size(), parts.checksum, CompactedFileWriter.RECORD_BYTES);
-            while (cursor.next() == SegmentCursor.ReadResult.RECORD) {
+            while (cursor.nextConfirmed() == SegmentCursor.ReadResult.RECORD) {
                 copy.add(cursor.entry().payload());
             }
             if (copy.messages() > 0) {
                 add(open(copy.publish()));
             }
         }
+    }
+
+    /** An absent file may return, and must not find a new one under its name. */
+    void avoidNamesOfAbsentFiles(long snapshotIndex) {
+        nextSequence.addAndGet(SEQUENCE_GAP + snapshotIndex % SEQUENCE_GAP); // it may follow an earlier gap
     }
 
     List<CompactedFile> all() {

@@ -57,9 +57,19 @@ final class DamageFile {
         }
     }
 
+    /** Whether the reads that precede a write succeed now. A failed write stops the node, which a failed read must not. */
+    boolean isReadable() {
+        try {
+            DataDirectory.readFormat(disk, disk.list());
+            return true;
+        } catch (IOException stillFailing) {
+            return false;
+        }
+    }
+
     /** Creates the file, unless it exists. */
     void allocate() throws IOException {
-        if (!disk.list().contains(NAME)) {
+        if (isReadable() && !disk.list().contains(NAME)) {
             SlotFile.create(disk, NAME, MAGIC, checksum, encode(Content.EMPTY)).close();
         }
     }

@@ -59,7 +59,7 @@ final class DurableWatermark implements AutoCloseable {
             return 0;
         }
         ByteBuffer b = ByteBuffer.allocate((int) Math.min(TOTAL_BYTES, file.size()));
-        file.readFully(b, 0);
+        Rereads.confirmed(file, b, 0);
         storedCommitted = readCommitted(b.array(), generation);
         committed = storedCommitted;
         boolean valid = b.getInt(0) == MAGIC && b.getInt(CHECKSUM_OFFSET) == checksum.of(b.array(), 0, CHECKSUM_OFFSET);

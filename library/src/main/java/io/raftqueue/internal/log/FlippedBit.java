@@ -29,7 +29,7 @@ final class FlippedBit {
                 return false;
             }
             bytes = new byte[(int) file.size()];
-            file.readFully(ByteBuffer.wrap(bytes), 0);
+            Rereads.confirmed(file, ByteBuffer.wrap(bytes), 0);
         }
         int length = bytes.length - Integer.BYTES;
         int difference = ByteBuffer.wrap(bytes).getInt(length) ^ checksum.of(bytes, 0, length);

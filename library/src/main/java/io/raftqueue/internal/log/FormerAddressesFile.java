@@ -27,7 +27,7 @@ final class FormerAddressesFile {
         }
         try (DiskFile file = disk.open(NAME)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_BYTES, file.size()));
-            file.readFully(bytes, 0);
+            Rereads.confirmed(file, bytes, 0);
             String text = new String(bytes.array(), StandardCharsets.UTF_8);
             Set<String> addresses = text.lines().skip(1).collect(Collectors.toSet());
             if (!text.equals(format(addresses))) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>New files: the highest sequence number is now known, and none may be reused.
  *   <li>The message index: it is compared with the entries and compacted files that exist.
  *   <li>The writer, which continues after the last entry; then the snapshots, which use it.
- *   <li>Older snapshots are deleted last, when the newest one has proved to be usable.
+ *   <li>Older snapshots are deleted last, when the newest one has proved to be usable and no body is missing.
  * </ol>
  */
 final class LogComponents {
@@ -126,16 +126,24 @@ final class LogComponents {
         this.messages = new MessageIndex(segments);
         this.offsets = new BodyOffsets(this);
         this.bodies = new BodyStore(this, format);
-        recoverMessages(snapshot, read.summaries);
+        recoverMessages(snapshot, read.summaries, recovery.unindexed);
         if (segments.all().length == 0 || segments.active().isSummarized()) { // a segment with a summary is full
             segments.add(preallocation.first());
         }
         this.writer = new LogWriter(this, read.last());
         this.snapshots = new SnapshotStore(this, snapshot);
-        removeOrphans();
+        for (String name : disk.list()) {
+            if (SnapshotFile.isName(name)
+                    && SnapshotFile.indexOf(name) < snapshot.snapshot().index()) {
+                snapshots.keep(SnapshotFile.indexOf(name));
+            }
+        }
         if (purpose.runs()) {
             damage.refresh();
             gate.reportUnreadableTo(damage);
+        }
+        if (!damage.status().exists()) {
+            removeOrphans();
         }
         preallocation.preallocateAsync();
     }
@@ -183,7 +191,9 @@ final class LogComponents {
         return TermAndVote.create(disk, checksum);
     }
 
-    private void recoverMessages(SnapshotFile snapshot, Map<Segment, RunTable.Region> summaries) throws IOException {
+    private void recoverMessages(
+            SnapshotFile snapshot, Map<Segment, RunTable.Region> summaries, Map<String, CorruptLogException> unindexed)
+            throws IOException {
         long index = snapshot.snapshot().index();
         compacted.recover(index);
         damage.markRecordedFiles();
@@ -196,8 +206,8 @@ final class LogComponents {
         }
         try {
             List<Segment> holders = new ArrayList<>(indexedFiles());
-            holders.sort(
-                    Comparator.comparing(file -> !file.damaged)); // the copies of an interrupted repair take precedence
+            // Copies take precedence: they may be those of a repair whose record is lost.
+            holders.sort(Comparator.comparing((Segment file) -> !file.damaged).thenComparing(file -> file.compacted));
             messages.reset(snapshot.queues(), List.of(), holders);
         } catch (IllegalArgumentException e) {
             reportInvalidRuns(index, e);
@@ -214,13 +224,18 @@ final class LogComponents {
                         SnapshotFile.fileName(snapshot.snapshot().index()),
                         -1,
                         missing + " messages of queue " + queue.uid() + " wait by it, but are in no segment");
-                if (damage.isToleratedAtStart()) {
+                // Without its last segment, the next snapshot would lose the locations that this one has.
+                if (damage.isToleratedAtStart() && (last != null || snapshot.runsFrom() > index)) {
+                    unindexed.forEach(damage::quarantine); // first, so that the warning names them
                     damage.onBodiesLost(error);
+                    compacted.avoidNamesOfAbsentFiles(index);
                 } else {
-                    reportCorruption(error);
+                    reportCorruption(unindexed.values().stream().findFirst().orElse(error));
                 }
+                break;
             }
         }
+        unindexed.forEach(damage::quarantine);
     }
 
     private void recoverRuns(@Nullable Segment segment, RunTable.Region region, long snapshotIndex) throws IOException {
@@ -267,16 +282,15 @@ final class LogComponents {
         return corruption;
     }
 
-    /** Deletes what belongs to files that are gone, after a crash between two deletions or a rollback. */
-    private void removeOrphans() throws IOException {
+    /** Deletes replaced snapshots, and the indexes of absent files. No body may be missing, because an absent file may return. */
+    void removeOrphans() throws IOException {
+        snapshots.releaseKept();
         Set<String> names = new TreeSet<>(disk.list());
+        indexedFiles().forEach(file -> names.add(file.name));
         for (String name : names) {
             boolean summary = SegmentHeader.sequenceOf(SegmentHeader.Kind.LOG, name, SegmentSummary.SUFFIX) >= 0;
             String segment = name.substring(0, name.lastIndexOf('.') + 1) + "seg";
-            boolean oldSnapshot = SnapshotFile.isName(name)
-                    && !name.equals(
-                            SnapshotFile.fileName(snapshots.newest().snapshot().index()));
-            if (((summary || BodyOffsets.isName(name)) && !names.contains(segment)) || oldSnapshot) {
+            if ((summary || BodyOffsets.isName(name)) && !names.contains(segment)) {
                 disk.delete(name);
             }
         }

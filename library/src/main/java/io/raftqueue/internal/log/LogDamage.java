@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
  * snapshot, and no undamaged file holds it. Only files whose entries are applied count as damaged, so Raft loses nothing that a snapshot
  * cannot replace; any other damage fails the log.
  *
- * <p>A damaged file still serves its intact records. It is deleted like any other file, once {@link BodyRepair} has stored its
- * messages elsewhere. A file that a start cannot open is quarantined, and deleted when nothing is missing. Thread-safe.
+ * <p>A failed read is only a suspicion, which a clean verification clears. A damaged file still serves its intact records, and a
+ * {@link DamageSurvey} finds out which those are. It is deleted like any other file, once {@link BodyRepair} has stored its messages
+ * elsewhere. A file that a start cannot open is quarantined, and deleted when nothing is missing. Thread-safe.
  */
 public final class LogDamage {
     private static final Logger LOG = LoggerFactory.getLogger(LogDamage.class);
@@ -33,9 +34,18 @@ public final class LogDamage {
      * @param bodies the number of missing bodies
      * @param queues the uids of the queues whose bodies may be unreadable
      * @param discardedBefore the index of the snapshot whose bodies {@link SegmentedLog#discardBodies} has deleted, or 0
+     * @param unreadable the missing bodies that the last survey could not read, ordered by queue and ID
+     * @param surveyed whether that survey has tried all missing bodies
      */
-    public record Status(boolean exists, int files, long bodies, Set<Long> queues, long discardedBefore) {
-        static final Status INTACT = new Status(false, 0, 0, Set.of(), 0);
+    public record Status(
+            boolean exists,
+            int files,
+            long bodies,
+            Set<Long> queues,
+            long discardedBefore,
+            List<MessageRange> unreadable,
+            boolean surveyed) {
+        static final Status INTACT = new Status(false, 0, 0, Set.of(), 0, List.of(), true);
     }
 
     private final LogComponents parts;
@@ -60,6 +70,13 @@ public final class LogDamage {
 
     @GuardedBy("this")
     private boolean exists;
+
+    @GuardedBy("this")
+    private List<MessageRange> surveyed = List.of();
+
+    @GuardedBy("this")
+    private List<MessageRange> unreadable = List.of();
+
     /** Whether the record on disk is outdated. */
     @GuardedBy("this")
     private boolean unsaved;
@@ -88,9 +105,37 @@ public final class LogDamage {
         return damagedSnapshot == parts.snapshots.newest().snapshot().index();
     }
 
-    /** Called when the damaged snapshot was replaced by one of the same entry. */
-    synchronized void onSnapshotRewritten() {
-        damagedSnapshot = -1;
+    /** Returns the segment whose locations are only in the damaged snapshot, or null. Its bodies count as missing. */
+    @Nullable
+    Segment segmentOfDamagedSnapshot() {
+        Segment last = isSnapshotDamaged()
+                ? parts.segments.containing(parts.snapshots.newest().runsFrom())
+                : null;
+        return last == null
+                        || !last.hasRuns()
+                        || last.isSummarized()
+                        || last.runs().isResident()
+                ? null
+                : last;
+    }
+
+    /** Called when the damaged snapshot has passed a verification, or was replaced by one of the same entry. */
+    synchronized void onSnapshotIntact(long index) {
+        if (index == damagedSnapshot) {
+            damagedSnapshot = -1;
+        }
+    }
+
+    /** Called when a file has passed a verification that began after its damage was recorded. */
+    synchronized void onIntact(Segment segment) {
+        segment.damaged = false;
+        unsaved |= names.remove(segment.name);
+    }
+
+    synchronized void onSurveyed(List<MessageRange> tried, List<MessageRange> failed) {
+        surveyed = tried;
+        unreadable = failed;
+        refresh();
     }
 
     /** Returns the names of the damaged segments and compacted files, in ascending order. */
@@ -144,7 +189,7 @@ public final class LogDamage {
     MissingBodiesException onUnreadable(String name, Throwable failure) {
         Segment segment = fileOf(name);
         boolean known = SnapshotFile.isName(name) ? isSnapshotDamaged() : segment != null && segment.damaged;
-        if (!(known || (repairable && report(name, failure)))) {
+        if (!(known || report(name, failure))) {
             return null;
         }
         String reason = failure instanceof CorruptLogException corrupt ? corrupt.reason() : failure.toString();
@@ -157,7 +202,11 @@ public final class LogDamage {
             long index = SnapshotFile.indexOf(name);
             if (index > damagedSnapshot) {
                 damagedSnapshot = index;
-                LOG.warn("{}. The node writes a new snapshot", describe(name, failure));
+                LOG.warn("{}. The node reads it again, and otherwise writes a new snapshot", describe(name, failure));
+                if (segmentOfDamagedSnapshot() != null) {
+                    onFound();
+                    refresh();
+                }
             }
             return true;
         }
@@ -189,14 +238,20 @@ public final class LogDamage {
     }
 
     @GuardedBy("this")
-    private void onFound(String finding) {
+    private void onFound() {
         exists = true;
         unsaved = true;
+        surveyed = List.of();
+    }
+
+    @GuardedBy("this")
+    private void onFound(String finding) {
+        onFound();
         LOG.warn(
                 "{}. {}",
                 finding,
                 repairable
-                        ? "The node fetches the missing messages from the other members; check its disk"
+                        ? "The node fetches the messages that stay unreadable from the other members; check its disk"
                         : "No other member can supply its messages, so the node stops when a call needs a damaged one;"
                                 + " see \"Damaged files\" in server-launcher/docs/disaster-recovery.md");
     }
@@ -207,23 +262,38 @@ public final class LogDamage {
                 : parts.disk.path() + "/" + name + " is damaged: " + failure;
     }
 
-    /** Returns the exception for a call that needs a missing body. */
-    LogException forCaller(MissingBodiesException missing) {
-        return repairable ? missing : fail(missing);
+    /** Returns the exception for a call that needs a missing body of this queue. */
+    LogException forCaller(long queueUid, MissingBodiesException missing) {
+        if (!repairable) {
+            return fail(missing);
+        }
+        if (!status.queues().contains(queueUid)) { // the damage has spread since the survey
+            onSurveyed(List.of(), List.of());
+        }
+        return missing;
+    }
+
+    /** Returns how many of these messages precede the first unreadable one. If none does, it fails the log and throws. */
+    public long requireReadable(MessageRange wanted) {
+        List<MessageRange> readable = MessageRange.without(List.of(wanted), status.unreadable());
+        if (readable.isEmpty() || readable.get(0).firstId() != wanted.firstId()) {
+            throw fail(unlocated(wanted.queueUid(), wanted.firstId()));
+        }
+        return readable.get(0).count();
     }
 
     /** Fails the log. */
     LogException fail(MissingBodiesException missing) {
         return parts.gate.fail(
                 "reading " + missing.file,
-                missing.getCause() instanceof CorruptLogException corrupt
-                        ? corrupt
+                missing.getCause() != null
+                        ? missing.getCause()
                         : new CorruptLogException(parts.disk.path(), missing.file, -1, missing.reason, missing));
     }
 
-    /** Throws for a message that has no location, unless it has left its queue. */
+    /** Throws for a message that has no location. One that has left its queue is never repaired, so it can only fail the log. */
     void checkUnlocated(QueueBodies queue, long id) {
-        if (status.exists() && id >= queue.head()) {
+        if (status.exists() && (!repairable || id >= queue.head())) {
             throw unlocated(queue.uid, id);
         }
     }
@@ -262,6 +332,7 @@ public final class LogDamage {
         parts.reserve.useFor(() -> file.write(content));
         discardedBefore = content.discardedBefore();
         exists = true;
+        surveyed = List.of();
         refresh();
     }
 
@@ -276,13 +347,22 @@ public final class LogDamage {
                 .filter(segment -> !segment.compacted && segment.lastIndex() < firstNeeded)
                 .toList());
         List<MessageRange> missing = missing();
+        List<MessageRange> untried = MessageRange.without(missing, surveyed);
+        List<MessageRange> lost = MessageRange.without(missing, MessageRange.without(missing, unreadable));
         Set<Long> queues = new HashSet<>();
-        missing.forEach(range -> queues.add(range.queueUid()));
+        Stream.concat(untried.stream(), lost.stream()).forEach(range -> queues.add(range.queueUid()));
         damaged.forEach(segment -> queues.addAll(parts.messages.queuesUnstoredIn(segment)));
         long bodies = missing.stream().mapToLong(MessageRange::count).sum();
         hasLostBodies = true;
-        status = new Status(true, damaged.size() + quarantined.size(), bodies, Set.copyOf(queues), discardedBefore);
-        if (unsaved) {
+        status = new Status(
+                true,
+                damaged.size() + quarantined.size(),
+                bodies,
+                Set.copyOf(queues),
+                discardedBefore,
+                lost,
+                untried.isEmpty());
+        if (unsaved && file.isReadable()) {
             save();
         }
     }
@@ -304,9 +384,13 @@ public final class LogDamage {
     /** Returns the missing bodies, ordered by queue and ID. */
     List<MessageRange> missing() {
         List<MessageRange> missing = new ArrayList<>();
+        Segment unindexed = segmentOfDamagedSnapshot();
         for (LiveQueue queue : parts.snapshots.newest().queues()) {
-            var waiting = new MessageRange(queue.uid(), queue.head(), queue.next() - queue.head());
-            waiting.split(parts.messages.inUndamagedFiles(waiting), new ArrayList<>(), missing);
+            MessageRange waiting = queue.waiting();
+            waiting.split(
+                    parts.messages.locatedOutside(holder -> holder.damaged || holder == unindexed, waiting),
+                    new ArrayList<>(),
+                    missing);
         }
         return missing;
     }
@@ -314,21 +398,20 @@ public final class LogDamage {
     /** Clears the record if no body is missing and the damaged files are deleted. */
     synchronized void clearIfRepaired() throws IOException {
         refresh();
-        if (!exists || status.bodies() > 0 || status.files() > quarantined.size()) {
+        if (!exists || status.bodies() > 0 || status.files() > quarantined.size() || !file.isReadable()) {
             return;
         }
         for (String name : quarantined) {
             parts.disk.delete(name);
         }
         parts.disk.sync(); // a damaged file must not return without its record, or without its summary
-        for (String name : quarantined) {
-            parts.disk.delete(stem(name) + SegmentSummary.SUFFIX);
-            parts.disk.delete(stem(name) + BodyOffsets.SUFFIX);
-        }
+        parts.removeOrphans();
         file.clear();
         LOG.info("{} holds all its messages again", parts.disk.path());
         names.clear();
         quarantined.clear();
+        surveyed = List.of();
+        unreadable = List.of();
         discardedBefore = 0;
         exists = false;
         unsaved = false;
@@ -345,7 +428,8 @@ public final class LogDamage {
         return name.substring(0, name.lastIndexOf('.'));
     }
 
-    private Stream<Segment> files() {
+    /** Returns the compacted files and the segments. */
+    Stream<Segment> files() {
         return Stream.concat(parts.compacted.all().stream().map(each -> each.segment), Stream.of(parts.segments.all()));
     }
 }

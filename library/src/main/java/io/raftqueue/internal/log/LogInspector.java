@@ -185,7 +185,7 @@ public final class LogInspector {
         SegmentCursor cursor = new SegmentCursor(
                 file, SegmentHeader.BYTES, Math.min(segment.capacity, file.size()), parts.checksum, 1 << 20);
         for (long i = segment.firstIndex(); !segment.isEmpty() && i <= segment.lastIndex(); i++) {
-            if (cursor.next() != SegmentCursor.ReadResult.RECORD
+            if (cursor.nextConfirmed() != SegmentCursor.ReadResult.RECORD
                     || cursor.entry().index() != i) {
                 throw new CorruptLogException(
                         disk, segment.name, cursor.recordStart(), "record " + i + ": " + cursor.failureReason());

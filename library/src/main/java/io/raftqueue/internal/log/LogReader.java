@@ -231,8 +231,8 @@ final class LogReader {
             return null;
         }
         try {
-            return read.from(segment);
-        } catch (IOException e) {
+            return Rereads.<@Nullable T>onFailure(() -> read.from(segment));
+        } catch (IOException | CorruptLogException e) {
             if (segment.isClosed()) {
                 return null; // an interrupt closed the file, and a deleted one cannot be opened again
             }
@@ -242,15 +242,12 @@ final class LogReader {
         }
     }
 
-    private LogException corruption(Segment segment, SegmentCursor cursor, long index) {
-        return parts.gate.failRead(
+    private CorruptLogException corruption(Segment segment, SegmentCursor cursor, long index) {
+        return new CorruptLogException(
+                parts.disk,
                 segment.name,
-                "reading entry " + index,
-                new CorruptLogException(
-                        parts.disk,
-                        segment.name,
-                        cursor.recordStart(),
-                        "entry " + index + " should be there, but "
-                                + (cursor.failureReason().isEmpty() ? "is not" : cursor.failureReason())));
+                cursor.recordStart(),
+                "entry " + index + " should be there, but "
+                        + (cursor.failureReason().isEmpty() ? "is not" : cursor.failureReason()));
     }
 }

@@ -4,7 +4,9 @@ import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,10 @@ final class LogRecovery {
     private final RecoveredLog recovered;
 
     private final Set<String> names = new TreeSet<>();
+
+    /** The segments before the snapshot that have no usable summary. Even a single node can do without them if no body is missing. */
+    final Map<String, CorruptLogException> unindexed = new TreeMap<>();
+
     private long highestSequence;
     private @Nullable String discardedTail;
     private boolean removedEmptySegment;
@@ -93,10 +99,10 @@ final class LogRecovery {
             return true;
         }
         if (recovered.last() + 1 < runsFrom
-                && parts.damage.isToleratedAtStart()
+                && parts.purpose.runs()
                 && precedesSnapshot(segment.sequence)
                 && !isZeroed(segment, SegmentHeader.BYTES)) {
-            parts.damage.quarantine(
+            unindexed.put(
                     segment.name,
                     new CorruptLogException(
                             parts.disk, SegmentSummary.fileName(segment), -1, "it is missing or cannot be read"));
@@ -178,7 +184,7 @@ final class LogRecovery {
                 try (DiskFile file = parts.disk.open(name)) {
                     var cursor = new SegmentCursor(
                             file, SegmentHeader.BYTES, file.size(), parts.checksum, RecordFinder.POINT_BUFFER);
-                    if (cursor.verifyNext() == SegmentCursor.ReadResult.RECORD) {
+                    if (cursor.nextConfirmed() == SegmentCursor.ReadResult.RECORD) {
                         return cursor.header().index() <= firstNeededEntry;
                     }
                 }

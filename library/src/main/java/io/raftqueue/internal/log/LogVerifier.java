@@ -5,11 +5,10 @@ import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.stream.Stream;
 
 /**
  * One pass over the newest snapshot and the sealed files, which checks all their checksums and reports damage to {@link LogDamage}. What
- * it finds never fails the log. For one thread at a time.
+ * it finds never fails the log. A recheck is a pass over only the damaged files, which clears those that are intact. For one thread at a time.
  */
 public final class LogVerifier {
     private static final int BUFFER_BYTES = 256 << 10;
@@ -18,14 +17,22 @@ public final class LogVerifier {
 
     private final LogComponents parts;
     private final ArrayDeque<Segment> files = new ArrayDeque<>();
+    private final boolean recheck;
     private boolean begun;
+    private boolean ioError;
     /** The offset of the next record in the first file, or 0 before its header. */
     private long position;
 
     private long nextIndex;
 
-    LogVerifier(LogComponents parts) {
+    LogVerifier(LogComponents parts, boolean recheck) {
         this.parts = parts;
+        this.recheck = recheck;
+    }
+
+    /** Whether a file could not be read, which says nothing about its bytes. */
+    public boolean hasMetIoError() {
+        return ioError;
     }
 
     public boolean isComplete() {
@@ -45,10 +52,11 @@ public final class LogVerifier {
     private long begin() {
         parts.damage.allocateRecord();
         files.clear();
-        Stream.concat(parts.compacted.all().stream().map(file -> file.segment), Stream.of(parts.segments.all()))
-                .filter(parts.damage::isRepairable)
+        parts.damage
+                .files()
+                .filter(file -> recheck ? file.damaged : parts.damage.isRepairable(file))
                 .forEach(files::add);
-        long bytes = verifySnapshot();
+        long bytes = recheck == parts.damage.isSnapshotDamaged() ? verifySnapshot() : 0;
         begun = true;
         return bytes;
     }
@@ -60,7 +68,10 @@ public final class LogVerifier {
         }
         String name = SnapshotFile.fileName(index);
         try {
-            SnapshotFile.read(parts.disk, name, parts.checksum, parts.gate);
+            Rereads.onFailure(() -> SnapshotFile.read(parts.disk, name, parts.checksum, parts.gate));
+            if (recheck) {
+                parts.damage.onSnapshotIntact(index);
+            }
         } catch (DiskFullException noDescriptor) {
             // That says nothing about the file, and the next pass checks it.
         } catch (IOException | CorruptLogException | WrongDirectoryException damage) {
@@ -76,11 +87,13 @@ public final class LogVerifier {
         long from = position;
         boolean done = true;
         long bytes = from == 0 ? FILE_COST_BYTES : 0;
-        if (!file.damaged && file.acquire()) {
+        if (file.damaged == recheck && file.acquire()) {
             try {
-                bytes += from == 0 ? verifyHeaderAndSummary(file) : 0;
-                verifyRecords(file, maxBytes);
-                done = nextIndex > file.lastIndex();
+                bytes += from == 0 ? Rereads.onFailure(() -> verifyHeaderAndSummary(file)) : 0;
+                done = Rereads.onFailure(() -> verifyRecords(file, maxBytes));
+                if (done && recheck) {
+                    parts.damage.onIntact(file);
+                }
             } catch (DiskFullException noDescriptor) {
                 return maxBytes; // the next step tries again
             } catch (IOException | CorruptLogException | WrongDirectoryException damage) {
@@ -101,6 +114,7 @@ public final class LogVerifier {
 
     private void report(String name, Exception damage) {
         parts.gate.check(); // closing the log also makes reads fail
+        ioError |= damage instanceof IOException;
         boolean unused = parts.damage.report(name, damage);
     }
 
@@ -111,7 +125,7 @@ public final class LogVerifier {
         if (file.compacted) {
             long summaryEnd = file.capacity - CompactedFile.FOOTER_BYTES;
             ByteBuffer footer = ByteBuffer.allocate(CompactedFile.FOOTER_BYTES);
-            file.file().readFully(footer, summaryEnd);
+            Rereads.confirmed(file.file(), footer, summaryEnd);
             if (footer.getLong(0) != file.end()) {
                 throw new CorruptLogException(parts.disk, file.name, summaryEnd, "its summary cannot be found");
             }
@@ -135,7 +149,8 @@ public final class LogVerifier {
         return to - from;
     }
 
-    private void verifyRecords(Segment file, long maxBytes) throws IOException {
+    /** Returns whether it has reached the end of the file. */
+    private boolean verifyRecords(Segment file, long maxBytes) throws IOException {
         long from = position;
         var cursor = new SegmentCursor(file.file(), from, file.end(), parts.checksum, BUFFER_BYTES);
         while (nextIndex <= file.lastIndex() && position - from < maxBytes) {
@@ -147,5 +162,6 @@ public final class LogVerifier {
             position += cursor.recordBytes();
             nextIndex++;
         }
+        return nextIndex > file.lastIndex();
     }
 }

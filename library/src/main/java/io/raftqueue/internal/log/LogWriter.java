@@ -387,9 +387,12 @@ final class LogWriter {
         parts.reserve.useFor(parts.disk::sync);
     }
 
-    void resetTo(long index) {
+    void resetTo(long index) throws IOException {
         written = index;
         durable = index;
+        // Otherwise a start that does not find the snapshot would take the empty log for a new one.
+        parts.watermark.write(parts.state.generation(), index);
+        parts.watermark.force();
         unforced.clear(parts.segments.active());
         diskFullError = null; // the entries that were waiting for space are gone
     }

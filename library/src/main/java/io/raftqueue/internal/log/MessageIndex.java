@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -175,19 +176,23 @@ public final class MessageIndex {
 
     private void assign(Segment file, Map<Long, QueueBodies> owners) throws IOException {
         files.put(numberOf(file), file);
-        file.runs().forEachRange(stored -> {
-            QueueBodies queue = owners.get(stored.queueUid());
-            if (queue == null) {
-                return;
-            }
-            if (!file.compacted && stored.end() > queue.next()) { // new messages could not follow them
-                throw new IllegalArgumentException("runs of queue " + queue.uid + " behind its last message");
-            }
-            for (MessageRange range : queue.readableWithin(stored.firstId(), stored.end())) {
-                file.countLive(range.count());
-                subtract(queue.assign(range, numberOf(file)));
-            }
-        });
+        try {
+            file.runs().forEachRange(stored -> {
+                QueueBodies queue = owners.get(stored.queueUid());
+                if (queue == null) {
+                    return;
+                }
+                if (!file.compacted && stored.end() > queue.next()) { // new messages could not follow them
+                    throw new IllegalArgumentException("runs of queue " + queue.uid + " behind its last message");
+                }
+                for (MessageRange range : queue.readableWithin(stored.firstId(), stored.end())) {
+                    file.countLive(range.count());
+                    subtract(queue.assign(range, numberOf(file)));
+                }
+            });
+        } catch (MissingBodiesException unreadable) { // fatal, because only some of its messages are assigned
+            throw new IOException(unreadable.getMessage(), unreadable);
+        }
     }
 
     private void subtract(List<Extents.Extent> extents) {
@@ -314,19 +319,19 @@ public final class MessageIndex {
 
     /** Returns the number of waiting messages of a restored queue whose bodies are missing. */
     long missing(LiveQueue live) {
-        MessageRange waiting = new MessageRange(live.uid(), live.head(), live.next() - live.head());
+        MessageRange waiting = live.waiting();
         return waiting.count()
                 - readable(waiting).stream().mapToLong(MessageRange::count).sum();
     }
 
-    /** Returns the wanted messages whose locations are known, and are not in a file that is known to be damaged. */
-    List<MessageRange> inUndamagedFiles(MessageRange wanted) {
+    /** Returns the wanted messages whose locations are known, and are not in one of these files. */
+    List<MessageRange> locatedOutside(Predicate<Segment> excluded, MessageRange wanted) {
         QueueBodies queue = queues.get(wanted.queueUid());
         return queue == null
                 ? List.of()
                 : queue.locatedWithin(wanted.firstId(), wanted.end(), number -> {
                     Segment file = files.get(number);
-                    return file != null && !file.damaged;
+                    return file != null && !excluded.test(file);
                 });
     }
 
@@ -338,34 +343,23 @@ public final class MessageIndex {
                 .toList();
     }
 
-    /** Forgets the locations in these files. Their messages stay, without bodies. */
-    void unassign(Set<Segment> lost) {
+    /** Returns the messages that are read from these files. */
+    List<MessageRange> assignedTo(Predicate<Segment> holders) {
+        List<MessageRange> found = new ArrayList<>();
         for (QueueBodies queue : queues.values()) {
             for (Extents.Extent extent : queue.extentsWithin(0, Long.MAX_VALUE)) {
-                if (lost.contains(files.get(extent.file()))) {
-                    subtract(queue.assign(
-                            new MessageRange(queue.uid, extent.from(), extent.to() - extent.from()), Extents.NONE));
+                if (holders.test(Objects.requireNonNull(files.get(extent.file())))) {
+                    found.add(new MessageRange(queue.uid, extent.from(), extent.to() - extent.from()));
                 }
             }
         }
+        return found;
     }
 
-    /** Forgets the locations that the table of this file no longer has. */
-    void unassignOmitted(Segment file) throws IOException {
-        Map<Long, List<MessageRange>> kept = new HashMap<>();
-        file.runs()
-                .forEachRange(range -> kept.computeIfAbsent(range.queueUid(), uid -> new ArrayList<>())
-                        .add(range));
-        for (QueueBodies queue : queues.values()) {
-            List<MessageRange> lost = new ArrayList<>();
-            for (Extents.Extent extent : queue.extentsWithin(0, Long.MAX_VALUE)) {
-                if (extent.file() == numberOf(file)) {
-                    new MessageRange(queue.uid, extent.from(), extent.to() - extent.from())
-                            .split(kept.getOrDefault(queue.uid, List.of()), new ArrayList<>(), lost);
-                }
-            }
-            lost.forEach(range -> subtract(queue.assign(range, Extents.NONE)));
-        }
+    /** Forgets the locations of these messages. */
+    void unassign(List<MessageRange> lost) {
+        lost.forEach(range ->
+                subtract(Objects.requireNonNull(queues.get(range.queueUid())).assign(range, Extents.NONE)));
     }
 
     /** Returns the wanted messages that are readable, in order. */

@@ -3,6 +3,8 @@ package io.raftqueue.internal.log;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Messages of one queue with consecutive ids: {@code firstId <= id < firstId + count}. */
 public record MessageRange(long queueUid, long firstId, long count) {
@@ -23,6 +25,17 @@ public record MessageRange(long queueUid, long firstId, long count) {
             }
         }
         add(at, end(), outside);
+    }
+
+    /** Returns the messages of {@code ranges} that are not excluded. Both lists may span queues. */
+    static List<MessageRange> without(List<MessageRange> ranges, List<MessageRange> excluded) {
+        Map<Long, List<MessageRange>> byQueue = excluded.stream()
+                .collect(Collectors.groupingBy(
+                        MessageRange::queueUid,
+                        Collectors.collectingAndThen(Collectors.toList(), MessageRange::merged)));
+        List<MessageRange> rest = new ArrayList<>();
+        ranges.forEach(range -> range.split(byQueue.getOrDefault(range.queueUid, List.of()), new ArrayList<>(), rest));
+        return rest;
     }
 
     private void add(long from, long to, List<MessageRange> ranges) {

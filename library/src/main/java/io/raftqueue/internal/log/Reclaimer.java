@@ -163,6 +163,7 @@ final class Reclaimer {
         behind = false;
         List<Segment> candidates = candidates();
         candidates.removeAll(new HashSet<>(toDelete));
+        candidates.removeIf(parts.snapshots::keeps);
         removeDead(candidates);
         behind = compact(candidates, speculativeBytes);
         removeDead(candidates);
@@ -258,7 +259,7 @@ final class Reclaimer {
             List<Segment> segments = segmentsBeforeSnapshot();
             Set<Segment> lost = new HashSet<>(segments);
             parts.compacted.all().forEach(file -> lost.add(file.segment));
-            parts.messages.unassign(lost);
+            parts.messages.unassign(parts.messages.assignedTo(lost::contains));
             toDelete = List.of();
             emptied.clear();
             for (CompactedFile file : parts.compacted.all()) {

@@ -30,11 +30,13 @@ final class RecordFinder {
 
     /** Returns a cursor after the record's header, and throws if there is none. */
     SegmentCursor header(Segment segment, long index) throws IOException {
-        SegmentCursor cursor = before(segment, index, POINT_BUFFER);
-        if (!cursor.nextHeaderIs(index)) {
-            throw new IOException(segment.name + " has no entry " + index + " at " + cursor.recordStart());
-        }
-        return cursor;
+        return Rereads.onFailure(() -> {
+            SegmentCursor cursor = before(segment, index, POINT_BUFFER);
+            if (!cursor.nextHeaderIs(index)) {
+                throw new IOException(segment.name + " has no entry " + index + " at " + cursor.recordStart());
+            }
+            return cursor;
+        });
     }
 
     /** Returns a cursor before the record, found from the nearest indexed record. */
@@ -42,7 +44,7 @@ final class RecordFinder {
         long first = segment.firstIndex();
         long point = indexOf(segment).floor((int) (index - first));
         SegmentCursor cursor =
-                new SegmentCursor(segment.file(), point & 0xFFFFFFFFL, segment.capacity, checksum, bufferBytes);
+                new SegmentCursor(segment.file(), point & 0xFFFFFFFFL, segment.end(), checksum, bufferBytes);
         for (long i = first + (point >>> 32); i < index; i++) {
             if (!cursor.nextHeaderIs(i)) {
                 break; // reading the record itself will report the corruption

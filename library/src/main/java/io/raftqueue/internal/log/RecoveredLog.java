@@ -115,7 +115,7 @@ final class RecoveredLog {
 
     /** Moves to the next record. A salvage skips damaged ones that the snapshot covers, because no replay needs them. */
     private boolean nextIntact(Segment segment, SegmentCursor cursor) throws IOException {
-        SegmentCursor.ReadResult found = cursor.next();
+        SegmentCursor.ReadResult found = cursor.nextConfirmed();
         while (found == SegmentCursor.ReadResult.BROKEN && parts.salvage && last() < snapshotIndex) {
             String reason = cursor.failureReason();
             if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
@@ -128,7 +128,7 @@ final class RecoveredLog {
                     corruption(segment, cursor.recordStart(), "entry " + last + " is broken (" + reason + ")"));
             segment.recordAppend(last, cursor.recordBytes());
             parts.terms.add(last, lastTerm);
-            found = cursor.next();
+            found = cursor.nextConfirmed();
         }
         return found == SegmentCursor.ReadResult.RECORD;
     }

@@ -37,7 +37,7 @@ final class RestoredFile {
         try (DiskFile file = disk.open(NAME)) {
             ByteBuffer buffer = ByteBuffer.allocate(Long.BYTES);
             if (file.size() == Long.BYTES) {
-                file.readFully(buffer, 0);
+                Rereads.confirmed(file, buffer, 0);
                 return Math.min(buffer.getLong(0), term);
             }
             file.writeFully(buffer.putLong(term).flip(), 0);

@@ -67,6 +67,9 @@ final class RunTable {
         }
 
         private void forEach(long uid, long fromId, long toId, Visitor visitor) {
+            if (marks.size() == 0) { // an omitted block
+                return;
+            }
             int mark = marks.floor(uid, fromId);
             RunCursor cursor = marks.cursor(mark);
             ByteBuffer in = ByteBuffer.wrap(bytes).position(marks.offset(mark));
@@ -129,11 +132,6 @@ final class RunTable {
             throw new IllegalArgumentException("invalid runs", e);
         }
         return table;
-    }
-
-    /** Returns a table without runs. */
-    static RunTable empty(RecordFinder files, FailureGate gate) {
-        return new RunTable(files, gate, new Region("", 0, 0));
     }
 
     private void loadIfItFits(DiskFile file) throws IOException {
@@ -239,7 +237,7 @@ final class RunTable {
                 bufferStart = offset();
                 summed = 0;
                 in.clear().limit(Math.min(bytes.length, region.length() - bufferStart));
-                file.readFully(in, region.position() + bufferStart);
+                Rereads.confirmed(file, in, region.position() + bufferStart);
                 in.flip();
             }
         }
@@ -283,7 +281,10 @@ final class RunTable {
 
     /** Visits all groups without caching them. The table must not be retired meanwhile. */
     void forEach(Visitor visitor) throws IOException {
-        if (resident.size() == blocks.size()) {
+        if (omitted.size() == blocks.size()) {
+            return; // the file may not even open
+        }
+        if (isResident()) {
             for (int block = 0; block < blocks.size(); block++) {
                 forEach(resident.get(block).bytes, blocks.cursor(block), visitor);
             }
@@ -295,22 +296,47 @@ final class RunTable {
                     forEach(read(file, block), blocks.cursor(block), visitor);
                 }
             }
+        } catch (DiskFullException noDescriptor) {
+            throw noDescriptor;
+        } catch (IOException e) {
+            throw gate.failRead(region.file(), "reading " + region.file(), e);
         }
     }
 
-    /** Returns the blocks that are neither resident nor readable. The file must be known as damaged. */
-    Set<Integer> unreadableBlocks() throws DiskFullException {
+    /** Whether lookups need no file. */
+    boolean isResident() {
+        return resident.size() == blocks.size();
+    }
+
+    /**
+     * What can be read of a table.
+     *
+     * @param messages those of the readable blocks
+     * @param ioError null if each unreadable block has failed its checksum
+     */
+    record Remains(
+            List<MessageRange> messages,
+            Set<Integer> unreadableBlocks,
+            @Nullable IOException ioError) {}
+
+    /** Reads each block from the file, which must be known as damaged. */
+    Remains remains() {
+        List<MessageRange> found = new ArrayList<>();
+        var joiner = new RangeJoiner(found::add);
         Set<Integer> unreadable = new HashSet<>();
-        for (int block = resident.size(); block < blocks.size(); block++) {
-            try (DiskFile file = disk.open(region.file())) {
-                read(file, block);
-            } catch (DiskFullException noDescriptor) {
-                throw noDescriptor; // that says nothing about the file
-            } catch (MissingBodiesException | IOException damage) {
+        IOException ioError = null;
+        for (int block = 0; block < blocks.size(); block++) {
+            try {
+                forEach(read(block), blocks.cursor(block), joiner);
+            } catch (MissingBodiesException mismatch) {
                 unreadable.add(block);
+            } catch (IOException e) {
+                unreadable.add(block);
+                ioError = e;
             }
         }
-        return unreadable;
+        joiner.flush();
+        return new Remains(found, unreadable, ioError);
     }
 
     /** From now on, treats these blocks as empty. */
@@ -327,29 +353,36 @@ final class RunTable {
 
     /** Like {@link #forEach(Visitor)}, but visits the longest ranges of consecutive ids. */
     void forEachRange(Consumer<MessageRange> visitor) throws IOException {
-        var joiner = new Visitor() {
-            private long queue;
-            private long from;
-            private long to;
-
-            @Override
-            public void group(long uid, RunGroup group) {
-                if (uid != queue || group.firstId != to) {
-                    flush();
-                    queue = uid;
-                    from = group.firstId;
-                }
-                to = group.nextId();
-            }
-
-            void flush() {
-                if (from < to) {
-                    visitor.accept(new MessageRange(queue, from, to - from));
-                }
-            }
-        };
+        var joiner = new RangeJoiner(visitor);
         forEach(joiner);
         joiner.flush();
+    }
+
+    private static final class RangeJoiner implements Visitor {
+        private final Consumer<MessageRange> visitor;
+        private long queue;
+        private long from;
+        private long to;
+
+        RangeJoiner(Consumer<MessageRange> visitor) {
+            this.visitor = visitor;
+        }
+
+        @Override
+        public void group(long uid, RunGroup group) {
+            if (uid != queue || group.firstId != to) {
+                flush();
+                queue = uid;
+                from = group.firstId;
+            }
+            to = group.nextId();
+        }
+
+        void flush() {
+            if (from < to) {
+                visitor.accept(new MessageRange(queue, from, to - from));
+            }
+        }
     }
 
     /** Visits a queue's runs with {@code fromId <= id < toId}. It may end early if the table is retired. */
@@ -382,8 +415,8 @@ final class RunTable {
         if (block != null || !mayBlock || retired) {
             return block;
         }
-        try (DiskFile file = disk.open(region.file())) {
-            block = new Block(read(file, number), blocks.cursor(number));
+        try {
+            block = new Block(Rereads.onFailure(() -> read(number)), blocks.cursor(number));
         } catch (IOException e) {
             if (retired) {
                 return null;
@@ -394,14 +427,22 @@ final class RunTable {
         return block;
     }
 
+    private byte[] read(int block) throws IOException {
+        try (DiskFile file = disk.open(region.file())) {
+            return read(file, block);
+        }
+    }
+
     private byte[] read(DiskFile file, int block) throws IOException {
         int end = block + 1 < blocks.size() ? blocks.offset(block + 1) : region.length();
         byte[] bytes = new byte[end - blocks.offset(block)];
         long position = region.position() + blocks.offset(block);
         file.readFully(ByteBuffer.wrap(bytes), position);
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, bytes.length);
-        int difference = (int) crc.getValue() ^ checksums[block];
+        int difference = checksumDifference(bytes, block);
+        if (difference != 0) {
+            Rereads.confirmed(file, ByteBuffer.wrap(bytes), position);
+            difference = checksumDifference(bytes, block);
+        }
         if (difference != 0) {
             var damage =
                     new CorruptLogException(disk, region.file(), position, "the checksum of its index does not match");
@@ -411,6 +452,12 @@ final class RunTable {
             }
         }
         return bytes;
+    }
+
+    private int checksumDifference(byte[] bytes, int block) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, bytes.length);
+        return (int) crc.getValue() ^ checksums[block];
     }
 
     /** Rejects most of the wider damage that passes for a flipped bit. */

@@ -259,7 +259,7 @@ final class Segment {
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(ZEROS.capacity(), end - offset));
         for (long at = offset; at < end; at += bytes.capacity()) {
             bytes.clear().limit((int) Math.min(bytes.capacity(), end - at));
-            file().readFully(bytes, at);
+            Rereads.confirmed(file(), bytes, at);
             file().writeFully(bytes.flip(), at);
         }
         file().force();

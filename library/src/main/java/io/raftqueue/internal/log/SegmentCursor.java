@@ -55,6 +55,16 @@ final class SegmentCursor {
         return found;
     }
 
+    /** Like {@link #next()}, but reports the end or a broken record only if a fresh read finds it too. */
+    ReadResult nextConfirmed() throws IOException {
+        if (next() == ReadResult.RECORD) {
+            return ReadResult.RECORD;
+        }
+        buffer.limit(0);
+        failureReason = "";
+        return next();
+    }
+
     /** Like {@link #next()}, but does not keep the payload, so it needs no memory for a large one. */
     ReadResult verifyNext() throws IOException {
         ReadResult found = nextHeader();

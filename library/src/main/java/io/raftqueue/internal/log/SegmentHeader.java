@@ -106,7 +106,7 @@ final class SegmentHeader {
             throw corruption(disk, file, 0, "it has " + size + " bytes, fewer than a segment's header");
         }
         ByteBuffer b = ByteBuffer.allocate(BYTES);
-        file.readFully(b, 0);
+        Rereads.confirmed(file, b, 0);
         if (b.getLong(0) != MAGIC) {
             throw corruption(disk, file, 0, "it does not begin as a segment does");
         }

@@ -83,11 +83,11 @@ final class SegmentSummary {
         int length = (int) (to - from) - Integer.BYTES;
         // The fields before the runs take less than a quarter of the headers of the records.
         byte[] head = new byte[(int) Math.min(length, 1024 + segment.capacity / 4)];
-        file.readFully(ByteBuffer.wrap(head), from);
+        Rereads.confirmed(file, ByteBuffer.wrap(head), from);
         int rest = length - head.length;
         int restCrc = StateInFile.scan(file, from + head.length, rest, (bytes, count) -> {});
         ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-        file.readFully(stored, from + length);
+        Rereads.confirmed(file, stored, from + length);
         ByteBuffer in = ByteBuffer.wrap(head);
         boolean valid = in.getInt() == MAGIC
                 && in.getInt() == to - from

@@ -303,7 +303,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
 
     /** Begins a pass over the files that are sealed at its first step. */
     public LogVerifier newVerifier() {
-        return new LogVerifier(parts);
+        return new LogVerifier(parts, false);
     }
 
     public LogDamage damage() {

@@ -65,7 +65,7 @@ final class SlotFile implements AutoCloseable {
             int size = (int) Math.min(2 * SLOT_BYTES, file.size());
             ByteBuffer both = ByteBuffer.allocate(2 * SLOT_BYTES);
             both.limit(size);
-            file.readFully(both, 0);
+            Rereads.confirmed(file, both, 0);
             both.clear();
             SlotFile best = null;
             for (int slot = 0; slot < 2; slot++) {

@@ -49,7 +49,11 @@ record SnapshotFile(
     static final int HEAD_BYTES = STATE_OFFSET + Integer.BYTES;
 
     /** The waiting messages of one queue: {@code head <= id < next}. */
-    record LiveQueue(long uid, long head, long next) {}
+    record LiveQueue(long uid, long head, long next) {
+        MessageRange waiting() {
+            return new MessageRange(uid, head, next - head);
+        }
+    }
 
     /** A field with an invalid value, and its offset in the file. */
     record InvalidField(long offset, String description) {}
@@ -150,14 +154,14 @@ record SnapshotFile(
             headCrc.update(head.flip());
             int upToTail = Checksum.concat((int) headCrc.getValue(), stateCrc, stateBytes);
             ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-            file.readFully(stored, tailStart + tailBytes);
+            Rereads.confirmed(file, stored, tailStart + tailBytes);
             if (stored.getInt(0) != Checksum.concat(upToTail, tailCrc, tailBytes)) {
                 throw corruption(disk, name, "its checksum does not match", null);
             }
             long end = tailStart + tailBytes;
             long runsStart = skipList(file, skipList(file, tailStart, 1, end), 3 * Long.BYTES, end);
             ByteBuffer tail = ByteBuffer.allocate((int) (runsStart - tailStart));
-            file.readFully(tail, tailStart);
+            Rereads.confirmed(file, tail, tailStart);
             int runBytes = (int) (end - runsStart);
             int runsCrc = StateInFile.scan(file, runsStart, runBytes, (bytes, count) -> {});
             found = decode(
@@ -181,7 +185,7 @@ record SnapshotFile(
     /** Returns the position after a count and that many items, which must end within the limit. */
     private static long skipList(DiskFile file, long position, int itemBytes, long limit) throws IOException {
         ByteBuffer count = ByteBuffer.allocate(Integer.BYTES);
-        file.readFully(count, position);
+        Rereads.confirmed(file, count, position);
         long end = position + Integer.BYTES + Integer.toUnsignedLong(count.getInt(0)) * itemBytes;
         if (end > limit) {
             throw new IllegalArgumentException("a length of " + count.getInt(0));
@@ -194,7 +198,7 @@ record SnapshotFile(
             throws IOException {
         long length = file.size();
         ByteBuffer head = ByteBuffer.allocate((int) Math.min(length, HEAD_BYTES));
-        file.readFully(head, 0);
+        Rereads.confirmed(file, head, 0);
         if (length >= 8
                 && head.getLong(0) >>> 8 == MAGIC >>> 8
                 && head.getLong(0) > MAGIC
@@ -223,7 +227,7 @@ record SnapshotFile(
         int restBytes = (int) end - Long.BYTES;
         int restCrc = StateInFile.scan(file, Long.BYTES, restBytes, (bytes, count) -> {});
         ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-        file.readFully(stored, end);
+        Rereads.confirmed(file, stored, end);
         return stored.getInt(0) == Checksum.concat((int) crc.getValue(), restCrc, restBytes);
     }
 

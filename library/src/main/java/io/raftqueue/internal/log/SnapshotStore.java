@@ -7,11 +7,13 @@ import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -35,6 +37,8 @@ final class SnapshotStore {
      * There are several until the switch to the newest is complete, which may run out of memory.
      */
     private final Queue<Long> indexed = new ConcurrentLinkedQueue<>();
+
+    private final Set<Long> kept = new ConcurrentSkipListSet<>();
 
     /** The last entry of the segments that this process has summarized. */
     @GuardedBy("publishing")
@@ -136,7 +140,7 @@ final class SnapshotStore {
                         "a snapshot of entry " + index + ", but the log ends with " + parts.writer.written());
             }
             parts.writer.sync();
-            dropUnreadableRuns();
+            dropUnreadableRuns(draft, rewrites);
             long runsFrom = summarize(index);
             Segment last = runsFrom > index ? null : Objects.requireNonNull(parts.segments.containing(index));
             SnapshotFile fields = new SnapshotFile(
@@ -156,7 +160,7 @@ final class SnapshotStore {
                 parts.messages.onRunsStored(last, RunTable.open(parts.records, parts.gate, newest.runsInFile()), index);
             }
             if (rewrites) {
-                parts.damage.onSnapshotRewritten();
+                parts.damage.onSnapshotIntact(index);
             }
             onNewestIndexed();
             parts.messages.onSnapshotPublished(draft);
@@ -174,18 +178,47 @@ final class SnapshotStore {
         }
     }
 
-    /** The bodies whose locations in a damaged snapshot are unreadable become missing, so that a new snapshot can be written. */
-    private void dropUnreadableRuns() throws IOException {
-        Segment last = parts.damage.isSnapshotDamaged() ? parts.segments.containing(newest.runsFrom()) : null;
-        if (last == null || !last.hasRuns() || last.isSummarized()) {
+    /**
+     * Forgets the unreadable locations of a damaged snapshot, so that a new one can be written. Those of waiting messages must have failed
+     * their checksum, and their files are kept. Otherwise it throws, until the reads succeed or a repair has stored those messages.
+     */
+    private void dropUnreadableRuns(SnapshotDraft draft, boolean overwrites) throws IOException {
+        Segment last = parts.damage.segmentOfDamagedSnapshot();
+        if (last == null) {
             return;
         }
-        Set<Integer> unreadable = last.runs().unreadableBlocks();
-        if (!unreadable.isEmpty()) {
+        RunTable.Remains remains = last.runs().remains();
+        List<MessageRange> lost = MessageRange.without(parts.messages.assignedTo(last::equals), remains.messages());
+        List<MessageRange> waiting =
+                draft.live().stream().map(SnapshotFile.LiveQueue::waiting).toList();
+        if (!MessageRange.without(lost, waiting).equals(lost)) {
+            long index = newest.snapshot().index();
+            if (remains.ioError() != null || overwrites) {
+                throw new MissingBodiesException(
+                        parts.disk.path(), SnapshotFile.fileName(index), "its index cannot be read", remains.ioError());
+            }
             parts.damage.beforeLosingBodies(0);
-            last.runs().omit(unreadable);
-            parts.messages.unassignOmitted(last);
+            keep(index);
         }
+        last.runs().omit(remains.unreadableBlocks());
+        parts.messages.unassign(lost);
+    }
+
+    /** Keeps a snapshot that may have the only locations of missing bodies, until {@link #releaseKept}. */
+    synchronized void keep(long index) {
+        if (kept.add(index)) {
+            readers.merge(index, 1, Integer::sum);
+        }
+    }
+
+    /** Whether a kept snapshot ends in this segment, which then has the missing bodies. */
+    boolean keeps(Segment segment) {
+        return kept.stream().anyMatch(index -> segment.firstIndex() <= index && index <= segment.lastIndex());
+    }
+
+    void releaseKept() {
+        kept.forEach(this::release);
+        kept.clear();
     }
 
     /** Lets the file of the previous snapshot go, because the {@link MessageIndex} no longer reads it. */

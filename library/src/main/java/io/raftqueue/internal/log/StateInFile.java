@@ -28,7 +28,7 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, long posit
         byte[] chunk = new byte[Math.min(count, CHUNK_BYTES)];
         for (int done = 0; done < count; ) {
             int length = Math.min(chunk.length, count - done);
-            file.readFully(ByteBuffer.wrap(chunk, 0, length), from + done);
+            Rereads.confirmed(file, ByteBuffer.wrap(chunk, 0, length), from + done);
             crc.update(chunk, 0, length);
             sink.accept(chunk, length);
             done += length;
@@ -86,7 +86,7 @@ record StateInFile(DiskDirectory disk, FailureGate gate, String name, long posit
 
     private void read(DiskFile file, int offset, ByteBuffer target) {
         try {
-            file.readFully(target, position + offset);
+            Rereads.confirmed(file, target, position + offset);
         } catch (IOException e) {
             throw failure(e);
         }

@@ -15,7 +15,7 @@ record TailScan(DiskFile file, Checksum checksum) {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(1, until - from)));
         for (long at = from; at < until; at += chunk.capacity()) {
             chunk.clear().limit((int) Math.min(chunk.capacity(), until - at));
-            file.readFully(chunk, at);
+            Rereads.confirmed(file, chunk, at);
             chunk.flip();
             if (firstNonZero(chunk, 0) < chunk.limit()) {
                 return false;
@@ -45,7 +45,7 @@ record TailScan(DiskFile file, Checksum checksum) {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, until - from));
         for (long start = from; until - start >= RecordFormat.HEADER_BYTES; ) {
             chunk.clear().limit((int) Math.min(chunk.capacity(), until - start));
-            file.readFully(chunk, start);
+            Rereads.confirmed(file, chunk, start);
             chunk.flip();
             int last = chunk.limit() - RecordFormat.HEADER_BYTES;
             for (int at = firstNonZero(chunk, 0); at <= last; at = firstNonZero(chunk, at + 1)) {
@@ -68,7 +68,7 @@ record TailScan(DiskFile file, Checksum checksum) {
 
     private boolean isIntact(Header header, long at) throws IOException {
         byte[] record = new byte[RecordFormat.HEADER_BYTES + header.length()];
-        file.readFully(ByteBuffer.wrap(record), at);
+        Rereads.confirmed(file, ByteBuffer.wrap(record), at);
         byte[] payload = new byte[header.length()];
         System.arraycopy(record, RecordFormat.HEADER_BYTES, payload, 0, payload.length);
         return checksum.of(record, RecordFormat.CHECKSUM_OFFSET, payload) == header.checksum();

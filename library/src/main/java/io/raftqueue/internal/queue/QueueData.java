@@ -311,26 +311,35 @@ final class QueueData {
 
     /** Removes the messages at the head, at least one. */
     Result.Taken take(HeadRun next, BatchContext batch) {
+        Result.Taken taken = locate(next);
         List<TrackedMessage> run = next.tracked();
         if (!run.isEmpty()) {
-            TrackedMessage head = run.get(0);
             for (TrackedMessage message : run) {
                 remove(message, OutcomeKind.TAKEN, batch.runs);
                 returnable.onTaken(message.id, batch.queues.rules().limits().maxOlderReturnable());
                 batch.queues.recentTakes.recordTake(uid, message);
             }
             counters.taken += run.size();
-            return new Result.Taken(uid, head.id, run.size(), head.bodyQueue, head.body);
+            return taken;
         }
         long from = range.firstId();
         int count = next.count();
-        StoredMessage first = bodies.locate(from);
         if (range.nextDue() < Long.MAX_VALUE) {
             batch.queues.recentTakes.recordTake(uid, from, count, range::expires);
         }
         removeFromRange(from, count, OutcomeKind.TAKEN, batch.runs);
         counters.taken += count;
-        return new Result.Taken(uid, from, count, first.bodyQueue(), first.body());
+        return taken;
+    }
+
+    /** Returns the IDs and the bodies of the next messages. */
+    Result.Taken locate(HeadRun next) {
+        if (next.tracked().isEmpty()) {
+            StoredMessage first = bodies.locate(range.firstId());
+            return new Result.Taken(uid, range.firstId(), next.count(), first.bodyQueue(), first.body());
+        }
+        TrackedMessage head = next.tracked().get(0);
+        return new Result.Taken(uid, head.id, next.count(), head.bodyQueue, head.body);
     }
 
     /** Returns an empty take result. */

@@ -393,6 +393,15 @@ public final class QueueState {
                 && (bodyQueues.contains(data.bodies.primary.uid()) || bodyQueues.contains(data.bodies.secondary.uid()));
     }
 
+    /** Returns the first run of messages that this take would get now, or null if none is ready. It changes nothing. */
+    public Result.@Nullable Taken preview(Command.Take take) {
+        QueueData data = queues.find(take.queue());
+        HeadRun run = data == null || data.setting(Setting.PAUSED) == 1
+                ? HeadRun.NONE
+                : data.headRun(take.max(), take.maxBytes(), time(), DeliveryMode.TAKE);
+        return data == null || run.count() == 0 ? null : data.locate(run);
+    }
+
     /** Whether this message is tracked and has no progress yet. */
     public boolean lacksProgress(String queue, long id) {
         QueueData data = queues.find(queue);

@@ -6,7 +6,9 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.BodyCopies;
 import io.raftqueue.internal.log.BodyRepair;
+import io.raftqueue.internal.log.DamageSurvey;
 import io.raftqueue.internal.log.LogDamage;
+import io.raftqueue.internal.log.LogVerifier;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
@@ -28,16 +30,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs this member's missing bodies, and supplies those of other members. An attempt writes a snapshot, which drops the messages that
- * have left their queues. It then copies what is intact in the damaged files, and asks each other member in turn for the rest. The log
- * deletes the damaged files and clears its record by itself. Owned by the Raft thread.
+ * Repairs this member's missing bodies, and supplies those of other members. An attempt
+ *
+ * <ol>
+ *   <li>verifies the damaged files again, because the fault may have passed;
+ *   <li>writes a snapshot, which drops the messages that have left their queues;
+ *   <li>finds out which bodies are unreadable, and asks each other member in turn for those;
+ *   <li>copies the others out of the damaged files, if they fit. No take waits for that.
+ * </ol>
+ *
+ * The log deletes the damaged files and clears its record by itself. Owned by the Raft thread.
  */
 final class Repairs {
     private static final Logger LOG = LoggerFactory.getLogger(Repairs.class);
     private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final int MAX_RANGES_PER_STEP = 2_048;
+    private static final long RECHECK_STEP_BYTES = 4 << 20;
+
+    /** After an I/O error, attempts only verify until their pause has grown to this, which takes 7 s. */
+    private static final long LASTING_ERROR_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private record Request(UUID member, long id, List<MessageRange> wanted, long sentAt) {}
 
@@ -59,6 +71,7 @@ final class Repairs {
 
     private @Nullable Request request;
     private long nextRequestId;
+    private long readableBytes;
     private boolean attempting;
     private long endedAt;
     private long pauseNanos;
@@ -106,11 +119,30 @@ final class Repairs {
         boolean awaitsTransfer =
                 damage.discardedBefore() > 0 && !state.isUpToDate() && consensus.role() != RaftRole.LEADER;
         if (needed && !attempting && !awaitsTransfer && (pauseNanos == 0 || now - endedAt >= pauseNanos)) {
-            begin(now);
+            attempting = true;
+            recheck(disk.recheck());
         }
     }
 
-    private void begin(long now) {
+    private void recheck(LogVerifier pass) {
+        inBackground(() -> pass.verify(RECHECK_STEP_BYTES), bytes -> {
+            if (!pass.isComplete()) {
+                recheck(pass);
+            } else if (pass.hasMetIoError() && pauseNanos < LASTING_ERROR_PAUSE_NANOS) {
+                end("reads fail");
+            } else {
+                inBackground(this::needsSnapshot, this::takeSnapshot);
+            }
+        });
+    }
+
+    private boolean needsSnapshot() {
+        boolean damaged = !disk.missing().isEmpty() || log.damage().status().files() > 0;
+        return log.damage().isSnapshotDamaged() || (damaged && disk.hasSpaceForSnapshot(log.disk()));
+    }
+
+    private void takeSnapshot(boolean needed) {
+        long now = sampledTime.getAsLong();
         // A snapshot of a later entry disturbs no reader of the damaged one. But a leader cannot
         // commit that entry while its majority waits for the snapshot.
         boolean needsEntry = log.damage().isSnapshotDamaged() && state.get().appliedIndex() == log.snapshotIndex();
@@ -118,38 +150,54 @@ final class Repairs {
         if (needsEntry && noOp.isDone()) {
             noOp.submit(new PassTime("any"), now);
         }
-        attempting = true;
         suppliers.clear();
         membership.damage().suppliers().stream()
                 .map(Member::incarnation)
                 .filter(member -> membership.health().isUp(member, now))
                 .forEach(suppliers::add);
-        var unused = (cannotCommit ? snapshots.rewrite() : snapshots.take())
-                .whenComplete((done, failure) ->
-                        env.raftThread().accept(() -> inBackground(disk::missing, this::copyIntact)));
+        Runnable next = () -> inBackground(() -> new DamageSurvey(log), this::survey);
+        if (needed) {
+            var unused = (cannotCommit ? snapshots.rewrite() : snapshots.take())
+                    .whenComplete((done, failure) -> env.raftThread().accept(next));
+        } else {
+            next.run();
+        }
+    }
+
+    private void survey(DamageSurvey survey) {
+        inBackground(survey::step, complete -> {
+            if (complete) {
+                readableBytes = survey.readableBytes();
+                askNextSupplier();
+            } else {
+                survey(survey);
+            }
+        });
+    }
+
+    private void askNextSupplier() {
+        List<MessageRange> unreadable = log.damage().status().unreadable();
+        UUID supplier = suppliers.poll();
+        if (!unreadable.isEmpty() && supplier != null) {
+            ask(supplier, unreadable);
+        } else if (log.damage().isSnapshotDamaged()) {
+            end("its snapshot cannot be replaced yet"); // the next one will locate the readable bodies
+        } else {
+            inBackground(
+                    () -> {
+                        disk.requireSpaceForCopies(readableBytes, log.disk());
+                        return disk.readable();
+                    },
+                    this::copyIntact);
+        }
     }
 
     private void copyIntact(List<MessageRange> wanted) {
         if (wanted.isEmpty()) {
-            askNextSupplier();
+            end(log.damage().status().bodies() == 0 ? null : "no other member has supplied them");
         } else {
-            inBackground(() -> BodyCopies.after(wanted, disk.copyIntact(firstOf(wanted))), this::copyIntact);
+            inBackground(() -> BodyCopies.after(wanted, disk.copyIntact(BodyRepair.firstOf(wanted))), this::copyIntact);
         }
-    }
-
-    private static List<MessageRange> firstOf(List<MessageRange> wanted) {
-        return wanted.subList(0, Math.min(MAX_RANGES_PER_STEP, wanted.size()));
-    }
-
-    private void askNextSupplier() {
-        inBackground(disk::missing, missing -> {
-            UUID supplier = suppliers.poll();
-            if (missing.isEmpty() || supplier == null) {
-                end(missing.isEmpty() ? null : "no other member has supplied them");
-            } else {
-                ask(supplier, missing);
-            }
-        });
     }
 
     private void ask(UUID supplier, List<MessageRange> wanted) {
@@ -158,7 +206,7 @@ final class Repairs {
             askNextSupplier();
             return;
         }
-        var next = new Request(supplier, nextRequestId++, firstOf(wanted), sampledTime.getAsLong());
+        var next = new Request(supplier, nextRequestId++, BodyRepair.firstOf(wanted), sampledTime.getAsLong());
         request = next;
         membership.send(supplier, new BodyRequest(next.id(), BodyCopies.encodeRequest(next.wanted())));
     }
@@ -179,15 +227,22 @@ final class Repairs {
                     disk.store(answered.wanted(), copies);
                     return copies.covered() > 0 ? BodyCopies.after(wanted, copies.covered()) : List.<MessageRange>of();
                 },
-                rest -> ask(from, rest));
+                rest -> inBackground(() -> disk.isFirstReadable(rest), faultPassed -> {
+                    if (faultPassed) {
+                        pauseNanos = 0;
+                        end(null);
+                    } else {
+                        ask(from, rest);
+                    }
+                }));
     }
 
     /** Runs a step of the current attempt, and continues on the Raft thread. A failure ends the attempt. */
-    private void inBackground(Supplier<List<MessageRange>> step, Consumer<List<MessageRange>> next) {
+    private <T> void inBackground(Supplier<T> step, Consumer<T> next) {
         env.background().execute(() -> {
             Runnable continuation = () -> end("the node ran out of memory, or its log has failed");
             try {
-                List<MessageRange> result = step.get();
+                T result = step.get();
                 continuation = () -> next.accept(result);
             } catch (NoSpaceException full) {
                 continuation = () -> end(full.getMessage());

@@ -449,6 +449,50 @@ class BodyRepairTest {
     }
 
     @Test
+    void aSnapshotIsReplacedThoughItsDamagedBlockBelongsToAQueueOfOtherBlocks() {
+        options = options.withSegmentBytes(1 << 20).withMetadataCacheBytes(0);
+        Node peer = filled(node -> {
+            for (int i = 0; i < 3_000; i++) {
+                node.model.send(1, 1 + i % 2, 12);
+            }
+        });
+        var node = new Node(peer.disk.killed());
+        String file = node.first("snapshot-", ".snap");
+        node.disk.flip(file, node.disk.bytes(file).length - 100, 1);
+
+        node.verify();
+        node.model.send(1, 1, 20);
+        node.snapshot();
+        assertThat(node.repairFrom(peer)).isPositive();
+
+        assertThat(node.disk.list()).doesNotContain(file);
+        node.assertWhole(file);
+    }
+
+    @Test
+    void aStartPrefersTheCopiesOfARepairWhoseRecordIsAbsent() {
+        Node peer = filled(BodyRepairTest::mixed);
+        var node = new Node(peer.disk.killed());
+        flip(node.disk, 3, 15);
+        node.verify();
+        BodyRepair repair = node.log.repair();
+        repair.store(repair.missing(), peer.log.repair().read(repair.missing()));
+        node.disk.remove(DamageFile.NAME);
+
+        new Node(node.disk.killed()).model.checkBodies("restarted");
+    }
+
+    @Test
+    void aStartRefusesToDoWithoutTheSegmentThatOnlyItsSnapshotIndexes() {
+        Node node = filled(filling -> filling.model.send(1, 1, 3_000));
+        node.model.send(1, 1, 3_000);
+        node.log.sync();
+        node.disk.remove(node.first("log-", ".seg"));
+
+        assertThatThrownBy(() -> new Node(node.disk.killed())).isInstanceOf(CorruptLogException.class);
+    }
+
+    @Test
     void aStartStillRefusesDamageInEntriesAfterTheSnapshot() {
         Node node = filled(BodyRepairTest::mixed);
         for (int i = 0; i < 20; i++) {

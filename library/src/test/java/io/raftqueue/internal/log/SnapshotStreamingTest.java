@@ -140,11 +140,15 @@ class SnapshotStreamingTest {
         publish(log, numbered(BYTES));
         disk.flip(SnapshotFile.fileName(1), BYTES / 2, 1);
         try (OutgoingSnapshot source = source()) {
-            assertThatThrownBy(() -> source.read(0, 100)).isInstanceOf(CorruptLogException.class);
+            assertThatThrownBy(() -> source.read(0, 100)).isInstanceOf(MissingBodiesException.class);
         }
         assertThatThrownBy(() -> log.snapshot().state().decode(in -> in.getInt()))
-                .isInstanceOf(CorruptLogException.class);
-        assertThat(log.failure()).hasMessageContaining(SnapshotFile.fileName(1));
+                .isInstanceOf(MissingBodiesException.class)
+                .hasMessageContaining(SnapshotFile.fileName(1));
+        assertThat(log.damage().isSnapshotDamaged()).isTrue();
+        assertThat(log.failure())
+                .as("a new snapshot repairs it, also on a single node")
+                .isNull();
     }
 
     @Test

@@ -37,6 +37,18 @@ final class BacklogCluster {
         scenario.within(30, () -> scenario.leader() != null);
     }
 
+    /** Leaves messages in a compacted file, in a sealed segment, in the segment in which the snapshot ends, and after that. */
+    void fill() {
+        sendToAllQueues(10);
+        sendBallast(2);
+        sendToAllQueues(500);
+        sendToAllQueues(500);
+        sendToAllQueues(10);
+        snapshot();
+        scenario.advance(13);
+        sendToAllQueues(10);
+    }
+
     /** Sends a message of about this size to each queue. */
     void sendToAllQueues(int bytes) {
         List<CompletableFuture<Result>> calls = new ArrayList<>();

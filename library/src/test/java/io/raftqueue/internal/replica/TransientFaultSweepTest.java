@@ -118,11 +118,14 @@ class TransientFaultSweepTest {
         for (Fault fault : faults) {
             try {
                 if (tried.add(classOf.apply(fault))) {
-                    run(
+                    List<String> stops = run(
                             activity,
                             scope,
                             faulty -> faulty.forEach(
                                     member -> member.disk.readFaults().injectIn(fault.number(), fault.kind())));
+                    if (fault.kind() == Kind.FLIP_A_BIT_ONCE || fault.kind() == Kind.READ_ZEROS_ONCE) {
+                        assertThat(stops).as("stops after one wrong read").isEmpty();
+                    }
                 }
             } catch (AssertionError | RuntimeException failure) {
                 failures.add(fault + ": " + failure.toString().replaceAll("\\s+", " "));
@@ -166,7 +169,8 @@ class TransientFaultSweepTest {
                         .toList());
     }
 
-    private static void run(Activity activity, Scope scope, Consumer<List<SimulatedMember>> inject) {
+    /** Returns the errors with which members have stopped. */
+    private static List<String> run(Activity activity, Scope scope, Consumer<List<SimulatedMember>> inject) {
         var cluster = new BacklogCluster(scope == Scope.SINGLE_NODE ? 1 : 3);
         SimulatedMember leader = cluster.scenario.leader();
         List<SimulatedMember> members = new ArrayList<>(cluster.scenario.followers());
@@ -180,7 +184,7 @@ class TransientFaultSweepTest {
             cluster.sendToAllQueues(10);
             cluster.nodes.crash(members.get(0), false);
         }
-        fill(cluster);
+        cluster.fill();
         perform(activity, cluster, members.get(0), faulty, () -> inject.accept(faulty));
 
         for (SimulatedMember member : faulty) {
@@ -196,18 +200,7 @@ class TransientFaultSweepTest {
         assertThat(cluster.nodes.stops)
                 .as("members stop only with an error of the disk")
                 .allMatch(stop -> stop.contains("io.raftqueue.internal.log."));
-    }
-
-    /** Leaves messages in a compacted file, in a sealed segment, in the segment in which the snapshot ends, and after that. */
-    private static void fill(BacklogCluster cluster) {
-        cluster.sendToAllQueues(10);
-        cluster.sendBallast(2);
-        cluster.sendToAllQueues(500);
-        cluster.sendToAllQueues(500);
-        cluster.sendToAllQueues(10);
-        cluster.snapshot();
-        cluster.scenario.advance(13);
-        cluster.sendToAllQueues(10);
+        return cluster.nodes.stops;
     }
 
     private static void perform(
