@@ -2,23 +2,19 @@ package io.raftqueue.internal.log.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.ReadableByteChannel;
-import java.nio.channels.WritableByteChannel;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** An open file of a {@link WindowsFileSystem}. */
-final class WindowsChannel extends FileChannel {
+final class WindowsChannel extends ForwardingChannel {
     private final WindowsRules rules;
-    private final FileChannel real;
     private final List<FileLock> locks = new CopyOnWriteArrayList<>();
 
     WindowsChannel(WindowsRules rules, FileChannel real) {
+        super(real);
         this.rules = rules;
-        this.real = real;
     }
 
     boolean locksBefore(long end) {
@@ -69,60 +65,8 @@ final class WindowsChannel extends FileChannel {
     }
 
     @Override
-    public long position() throws IOException {
-        return real.position();
-    }
-
-    @Override
-    public FileChannel position(long position) throws IOException {
-        real.position(position);
-        return this;
-    }
-
-    @Override
-    public long size() throws IOException {
-        return real.size();
-    }
-
-    @Override
-    public FileChannel truncate(long size) throws IOException {
-        real.truncate(size);
-        return this;
-    }
-
-    @Override
-    public void force(boolean metadata) throws IOException {
-        real.force(metadata);
-    }
-
-    @Override
     protected void implCloseChannel() throws IOException {
         real.close();
         rules.onClose(this);
-    }
-
-    @Override
-    public long read(ByteBuffer[] targets, int offset, int length) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources, int offset, int length) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public long transferTo(long position, long count, WritableByteChannel target) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public long transferFrom(ReadableByteChannel source, long position, long count) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public MappedByteBuffer map(MapMode mode, long position, long size) {
-        throw new UnsupportedOperationException();
     }
 }

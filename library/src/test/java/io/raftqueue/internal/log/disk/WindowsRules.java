@@ -1,17 +1,13 @@
 package io.raftqueue.internal.log.disk;
 
-import static io.raftqueue.internal.log.disk.WindowsFileSystem.unwrap;
+import static io.raftqueue.internal.log.disk.ForwardingFileSystem.unwrap;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.channels.FileChannel;
-import java.nio.channels.SeekableByteChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
 import java.nio.file.CopyOption;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
-import java.nio.file.FileSystem;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -22,12 +18,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
-import java.nio.file.spi.FileSystemProvider;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,8 +29,7 @@ import java.util.function.Predicate;
  * The rules of a {@link WindowsFileSystem}, and the means to play a virus scanner or a full disk. Its messages are German,
  * because Windows localizes them.
  */
-public final class WindowsRules extends FileSystemProvider {
-    private final WindowsFileSystem system;
+public final class WindowsRules extends ForwardingProvider {
     private final Map<WindowsChannel, Path> open = new HashMap<>();
     private final Set<Path> pendingDeletes = new HashSet<>();
     private final AtomicInteger refusals = new AtomicInteger();
@@ -48,7 +39,7 @@ public final class WindowsRules extends FileSystemProvider {
     private volatile boolean broken;
 
     WindowsRules(WindowsFileSystem system) {
-        this.system = system;
+        super(system);
     }
 
     /** Another program reads the files of these names, and shares them only for reading. */
@@ -141,12 +132,6 @@ public final class WindowsRules extends FileSystemProvider {
     }
 
     @Override
-    public SeekableByteChannel newByteChannel(
-            Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
-        return newFileChannel(path, options, attributes);
-    }
-
-    @Override
     public synchronized void delete(Path path) throws IOException {
         Path file = unshared(path);
         if (open.containsValue(file)) {
@@ -168,27 +153,9 @@ public final class WindowsRules extends FileSystemProvider {
     }
 
     @Override
-    public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter)
-            throws IOException {
-        List<Path> all = new ArrayList<>();
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(unwrap(directory), filter)) {
-            entries.forEach(entry -> all.add(system.wrap(entry)));
-        }
-        return new DirectoryStream<>() {
-            @Override
-            public Iterator<Path> iterator() {
-                return all.iterator();
-            }
-
-            @Override
-            public void close() {}
-        };
-    }
-
-    @Override
     public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
         requireNone(attributes);
-        Files.createDirectory(unwrap(directory));
+        super.createDirectory(directory);
     }
 
     @Override
@@ -204,13 +171,8 @@ public final class WindowsRules extends FileSystemProvider {
     }
 
     @Override
-    public Map<String, Object> readAttributes(Path path, String names, LinkOption... options) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
     public FileStore getFileStore(Path path) throws IOException {
-        FileStore real = Files.getFileStore(unwrap(path));
+        FileStore real = super.getFileStore(path);
         return new FileStore() {
             @Override
             public String name() {
@@ -265,47 +227,7 @@ public final class WindowsRules extends FileSystemProvider {
     }
 
     @Override
-    public boolean isSameFile(Path one, Path other) throws IOException {
-        return Files.isSameFile(unwrap(one), unwrap(other));
-    }
-
-    @Override
-    public boolean isHidden(Path path) {
-        return false;
-    }
-
-    @Override
     public String getScheme() {
         return "windows";
-    }
-
-    @Override
-    public void copy(Path from, Path to, CopyOption... options) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public <V extends FileAttributeView> V getFileAttributeView(Path path, Class<V> type, LinkOption... options) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void setAttribute(Path path, String name, Object value, LinkOption... options) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public FileSystem newFileSystem(URI uri, Map<String, ?> environment) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public FileSystem getFileSystem(URI uri) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Path getPath(URI uri) {
-        throw new UnsupportedOperationException();
     }
 }
