@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.replica.runtime.OwnAddress;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
@@ -9,12 +10,14 @@ import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.VoterCount;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -284,7 +287,7 @@ record Settings(
         String literal = configured.value();
         checkPath(literal);
         String normalized = OptionValue.expandHome(literal.strip());
-        if (!normalized.equals(literal) && Files.isDirectory(Path.of(literal))) {
+        if (!normalized.equals(literal) && isDirectory(Path.of(literal))) {
             LOG.warn(
                     "{}: using the existing directory named \"{}\" instead of {}",
                     configured.source(),
@@ -293,6 +296,17 @@ record Settings(
             return literal;
         }
         return normalized;
+    }
+
+    private static boolean isDirectory(Path path) {
+        try {
+            return PortableFiles.is(path, BasicFileAttributes::isDirectory);
+        } catch (AccessDeniedException e) {
+            return false; // the working directory may be another user's, as with sudo
+        } catch (IOException e) {
+            throw CommandFailure.runtime(
+                    "cannot tell whether " + path + " holds this node's data: " + CommandFailure.oneLine(e));
+        }
     }
 
     private static void checkPath(String directory) {

@@ -1,8 +1,12 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.internal.platform.PortableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +39,13 @@ final class PathProperties {
     }
 
     private static Path directory(Path named, Path resource) {
-        if (!Files.isRegularFile(resource.resolve(MARKER))) {
-            return named;
+        try {
+            if (!PortableFiles.is(resource, BasicFileAttributes::isDirectory)
+                    || !PortableFiles.is(resource.resolve(MARKER), BasicFileAttributes::isRegularFile)) {
+                return named;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot tell whether " + resource + " holds the node's data", e);
         }
         LOG.warn(
                 "raftqueue.directory is {}, but the node's data is in {}, among the application's resources. It is still"

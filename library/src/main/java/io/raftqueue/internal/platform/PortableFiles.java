@@ -8,10 +8,12 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -67,6 +69,20 @@ public final class PortableFiles {
                 : new FileAttribute<?>[] {
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
                 };
+    }
+
+    /** Like {@link Files#exists}, but throws if the file cannot be examined, which does not prove that it is absent. */
+    public static boolean exists(Path file) throws IOException {
+        return is(file, attributes -> true);
+    }
+
+    /** Whether the file {@linkplain #exists exists} and is of this type. */
+    public static boolean is(Path file, Predicate<BasicFileAttributes> type, LinkOption... options) throws IOException {
+        try {
+            return type.test(Files.readAttributes(file, BasicFileAttributes.class, options));
+        } catch (NoSuchFileException absent) {
+            return false;
+        }
     }
 
     /** Creates a directory and its missing parents, for their owner only, so that they survive a power loss. */
@@ -168,6 +184,11 @@ public final class PortableFiles {
     /** Locks a file against other users of this lock, and leaves its content readable. Returns null if it is taken. */
     public static @Nullable FileLock tryLock(FileChannel channel, boolean shared) throws IOException {
         return channel.tryLock(LOCKED_BYTE, 1, shared);
+    }
+
+    /** Like {@link #tryLock}, for a second, independent lock on the same file. */
+    public static @Nullable FileLock tryGuardLock(FileChannel channel, boolean shared) throws IOException {
+        return channel.tryLock(LOCKED_BYTE + 1, 1, shared);
     }
 
     /** Like {@link #tryLock}, but waits for an exclusive lock. */

@@ -1,5 +1,6 @@
 package io.raftqueue.server.secrets;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,16 +51,16 @@ public final class CertificateDirectory {
             throws IOException, GeneralSecurityException {
         Path certificate = directory.resolve(CA);
         Path key = directory.resolve(CA_KEY);
-        if (Files.exists(certificate) != Files.exists(key)) {
+        if (PortableFiles.exists(certificate) != PortableFiles.exists(key)) {
             throw new IllegalStateException(
-                    Files.exists(key)
+                    PortableFiles.exists(key)
                             ? key + " exists, but its certificate " + certificate
                                     + " is missing: restore it; every node file ends with a copy of it"
                             : certificate + " exists, but its key " + key
                                     + " is missing, so nothing can be signed: restore it, or use a new -dir"
                                     + " to create a new CA");
         }
-        if (!Files.exists(key)) {
+        if (!PortableFiles.exists(key)) {
             Files.createDirectories(directory);
             CertificateAuthority created = CertificateAuthority.create("RaftQueue CA of " + cluster, now);
             // Write the key first: it is never written again.
@@ -108,7 +109,7 @@ public final class CertificateDirectory {
 
     /** Returns the node's current certificate, if any. */
     public Optional<X509Certificate> certificate(String id) throws IOException {
-        return Files.exists(file(id)) ? firstCertificate(file(id)) : Optional.empty();
+        return PortableFiles.exists(file(id)) ? firstCertificate(file(id)) : Optional.empty();
     }
 
     /**
@@ -120,7 +121,7 @@ public final class CertificateDirectory {
             throws IOException, GeneralSecurityException {
         Optional<X509Certificate> previous = certificate(id);
         String member = member(id);
-        if (Files.exists(file(id))
+        if (PortableFiles.exists(file(id))
                 && (previous.isEmpty() || !names(previous.get(), URI_NAME).contains(member))) {
             throw new IllegalStateException(file(id) + " exists and does not belong to " + id + " in cluster " + cluster
                     + ": use another -dir");

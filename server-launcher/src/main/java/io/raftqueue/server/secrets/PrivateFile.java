@@ -23,13 +23,13 @@ public final class PrivateFile {
 
     private static void write(Path path, String text, String permissions) throws IOException {
         // Follow a symbolic link instead of replacing it.
-        Path file = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
+        Path file = PortableFiles.exists(path) ? path.toRealPath() : path.toAbsolutePath();
         Path temporary = Files.createTempFile(file.getParent(), "." + file.getFileName(), ".tmp");
         try {
             Files.writeString(temporary, text);
             var mode = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
             if (mode != null) { // not on Windows
-                if (Files.exists(file)) {
+                if (PortableFiles.exists(file)) {
                     var existing = Files.readAttributes(file, java.nio.file.attribute.PosixFileAttributes.class);
                     if (!existing.owner().equals(mode.readAttributes().owner())) {
                         mode.setOwner(existing.owner());

@@ -2,11 +2,13 @@ package io.raftqueue.internal.log.disk;
 
 import io.raftqueue.internal.platform.PortableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -110,10 +112,21 @@ public final class NioDirectory implements DiskDirectory {
 
     private List<String> names() throws IOException {
         try (Stream<Path> files = Files.list(path)) {
-            return files.filter(f -> Files.isRegularFile(f))
+            return files.filter(NioDirectory::mayBeFile)
                     .map(f -> f.getFileName().toString())
                     .sorted()
                     .toList();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** An entry that cannot be examined stays listed, because the log acts on the absence of a file. */
+    private static boolean mayBeFile(Path entry) {
+        try {
+            return Files.readAttributes(entry, BasicFileAttributes.class).isRegularFile();
+        } catch (IOException unknown) {
+            return !Files.isSymbolicLink(entry);
         }
     }
 
