@@ -26,7 +26,8 @@ public interface DiskDirectory extends AutoCloseable {
 
     /**
      * Throws if another program has deleted or replaced one of the selected files that this process uses. One call may
-     * check only some of them, and the next one continues. A directory that no other program can reach checks nothing.
+     * check only some of them, and the next one continues. Every call renews the lock, and throws if it is lost.
+     * A directory that no other program can reach checks nothing.
      */
     default void checkFilesInUse(Predicate<String> selected) throws IOException {}
 

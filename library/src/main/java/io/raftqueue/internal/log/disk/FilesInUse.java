@@ -38,7 +38,12 @@ final class FilesInUse {
         volatile @Nullable Long failingSince;
     }
 
+    private interface Check {
+        boolean run() throws IOException;
+    }
+
     private final Path directory;
+    private final Entry lockFile = new Entry();
     private final ConcurrentNavigableMap<String, Entry> files = new ConcurrentSkipListMap<>();
     private volatile String lastChecked = "";
 
@@ -105,12 +110,28 @@ final class FilesInUse {
         }
     }
 
+    /** Renews the lock, and throws if it is lost. */
+    void checkLock(DirectoryLock lock) throws IOException {
+        if (!passes(lockFile, lock::renew)) {
+            throw new IOException("another program has deleted or replaced the file " + DirectoryLock.FILE
+                    + ", or has taken its lock. Make sure that only one process uses the directory, then restart");
+        }
+    }
+
     private boolean exists(String name, Entry entry) throws IOException {
-        try {
+        return passes(entry, () -> {
             Object written = entry.key;
             Object key = keyOf(name);
-            entry.failingSince = null;
             return written == null || written.equals(key) || !written.equals(entry.key); // or it was closed meanwhile
+        });
+    }
+
+    /** An I/O error counts only if it lasts. */
+    private boolean passes(Entry entry, Check check) throws IOException {
+        try {
+            boolean passed = check.run();
+            entry.failingSince = null;
+            return passed;
         } catch (NoSuchFileException e) {
             return false;
         } catch (IOException e) {

@@ -101,6 +101,7 @@ public final class NioDirectory implements DiskDirectory {
 
     @Override
     public void checkFilesInUse(Predicate<String> selected) throws IOException {
+        inUse.checkLock(lock);
         deletes.retry();
         inUse.check(selected);
     }
