@@ -45,6 +45,7 @@ final class Repairs {
     private static final Logger LOG = LoggerFactory.getLogger(Repairs.class);
     private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MAX_RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(160);
     private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RECHECK_STEP_BYTES = 4 << 20;
 
@@ -70,6 +71,7 @@ final class Repairs {
     private List<MessageRange> remaining = List.of();
 
     private @Nullable Request request;
+    private long responseNanos = RESPONSE_NANOS;
     private long nextRequestId;
     private long readableBytes;
     private boolean attempting;
@@ -106,10 +108,11 @@ final class Repairs {
         boolean needed = damage.exists() || log.damage().isSnapshotDamaged();
         if (!needed || damage.files() > damagedFiles) {
             pauseNanos = 0;
+            responseNanos = RESPONSE_NANOS;
             loggedFailure = false;
         }
         damagedFiles = damage.files();
-        if (request != null && now - request.sentAt() >= RESPONSE_NANOS) {
+        if (request != null && now - request.sentAt() >= responseNanos) {
             request = null;
             askNextSupplier();
         }
@@ -216,6 +219,7 @@ final class Repairs {
         if (answered == null
                 || answered.id() != response.requestId()
                 || !answered.member().equals(from)) {
+            responseNanos = Math.min(MAX_RESPONSE_NANOS, 2 * responseNanos); // a late response means a slow link
             return;
         }
         request = null;
