@@ -212,6 +212,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         try {
             stateFile.forceIfDue();
         } catch (DiskFullException lost) {
+            diskWasFull = true;
             return false;
         }
         TransferredSnapshot arrived = first.snapshot();
@@ -256,6 +257,7 @@ public final class IncomingSnapshot implements AutoCloseable {
             try {
                 written.add(open.publish());
             } catch (DiskFullException lost) {
+                diskWasFull = true;
                 return false;
             }
             writer = null; // cleared now, because creating the next file may fail on a full disk

@@ -44,6 +44,12 @@ final class SnapshotTransfers {
     /** Releases up to 0.6.0 drop a chunk that arrives while they write another, so they get one larger chunk at a time. */
     private static final int SINGLE_CHUNK_BYTES = 512 << 10;
 
+    /**
+     * Without a response, only this much is resent, because whole chunks would pile up on a slow link. The probe arrives after the
+     * chunks in flight, so a receiver that accepts it has lost them.
+     */
+    static final int PROBE_BYTES = 1;
+
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
     /**
@@ -69,7 +75,7 @@ final class SnapshotTransfers {
         long sentUpTo;
         /** Counts the changes of {@link #sentUpTo} that make the running reads useless. */
         long restarts;
-        /** Limits the chunks in flight. It begins at one after each loss, so that resends do not pile up on a slow link. */
+        /** Limits the chunks in flight. It begins at one after each loss or probe, which keeps the queue of a slow link short. */
         int slowStart = 1;
         /**
          * The highest offset that the receiver has requested. Requesting it again is not progress; otherwise a transfer
@@ -105,6 +111,11 @@ final class SnapshotTransfers {
 
         long bytesInFlight() {
             return sentUpTo - offset;
+        }
+
+        /** Its part of the shared window. Overdue chunks do not count, or a silent receiver would block the other transfers. */
+        long windowBytes() {
+            return Math.min(bytesInFlight(), (long) slowStart * SINGLE_CHUNK_BYTES);
         }
 
         /** Gives up the chunks in flight. */
@@ -226,16 +237,15 @@ final class SnapshotTransfers {
         long chunks = windowed ? Math.max(1, Math.min(transfer.slowStart, (int) windowPerTransfer())) : 1;
         // Other transfers may still use the larger parts that they had before this one began.
         long free = MemoryLimits.SNAPSHOT_CHUNKS
-                - outgoing.values().stream().mapToLong(Outgoing::bytesInFlight).sum();
+                - outgoing.values().stream().mapToLong(Outgoing::windowBytes).sum();
         for (long room = Math.min(free, chunks * bytes - transfer.bytesInFlight()); room >= bytes; room -= bytes) {
-            readAndSend(follower, transfer, bytes, now);
+            readAndSend(follower, transfer, transfer.sentUpTo, bytes, now);
         }
     }
 
-    private void readAndSend(UUID follower, Outgoing transfer, int bytes, long now) {
-        long offset = transfer.sentUpTo;
+    private void readAndSend(UUID follower, Outgoing transfer, long offset, int bytes, long now) {
         long restarts = transfer.restarts;
-        transfer.sentUpTo += bytes;
+        transfer.sentUpTo = Math.max(transfer.sentUpTo, offset + bytes);
         transfer.activeAt = now;
         transfer.reads++;
         env.background().execute(() -> {
@@ -270,9 +280,9 @@ final class SnapshotTransfers {
         if (transfer == null || transfer.id != progress.transferId()) {
             return;
         }
-        transfer.stalled = progress.nextOffset() <= transfer.reached;
+        transfer.stalled = progress.nextOffset() <= transfer.reached + PROBE_BYTES;
+        transfer.reached = Math.max(transfer.reached, progress.nextOffset());
         if (!transfer.stalled) {
-            transfer.reached = progress.nextOffset();
             transfer.progressAt = now;
         }
         if (progress.installed()) {
@@ -285,7 +295,7 @@ final class SnapshotTransfers {
     }
 
     private void advance(Outgoing transfer, long offset, long now) {
-        if (offset < transfer.offset || offset > transfer.sentUpTo) {
+        if (offset < transfer.offset || offset > transfer.sentUpTo || offset == transfer.offset + PROBE_BYTES) {
             // The receiver starts over after a restart or a lost write, and skips the messages that it has.
             transfer.restartAt(offset);
         } else {
@@ -302,19 +312,21 @@ final class SnapshotTransfers {
 
     /**
      * Tells a follower that is out of disk space how large its snapshot is, and whether it may delete its old files. It may if no
-     * other voter could need them for a repair, and the removal of its previous incarnation, if any, is committed.
+     * other voter could need them for a repair, and the removal of its previous incarnation, if any, is committed. None needs them once
+     * the measurement has read every body here. A rejoining node acts on the permission alone, without waiting for the size.
      */
     void onSpaceRequest(UUID follower) {
         Member member = consensus.member(follower);
         if (consensus.role() != RaftRole.LEADER || member == null) {
             return;
         }
+        Outgoing transfer = outgoing.get(follower);
+        boolean measured = transfer != null && transfer.diskBytes > 0;
         // A voter was added by an earlier, committed change, and the pending one may need its acknowledgment.
         boolean mayDelete = (member.voter() || consensus.configurationCommitted())
                 && membership.damage().allSupportRepair()
                 && !log.damage().status().exists()
-                && !membership.damage().isVoterDamagedBesides(follower);
-        Outgoing transfer = outgoing.get(follower);
+                && (measured || !membership.damage().isVoterDamagedBesides(follower));
         if (transfer == null) {
             membership.send(follower, new SpaceReport(0, 0, 0, mayDelete));
             return;
@@ -407,7 +419,7 @@ final class SnapshotTransfers {
             abort(from);
             return;
         }
-        space.onWritten(from.index(), written.diskFull(), written.capacity());
+        space.onWritten(from.index(), next, written.diskFull(), written.capacity());
         if (written.complete() && !space.isDeleting()) { // otherwise the leader's next resend installs it
             install(from, written);
         } else {
@@ -425,7 +437,7 @@ final class SnapshotTransfers {
             membership.send(from.leader(), new SnapshotProgress(from.transferId(), written.nextOffset(), true));
         } catch (NoSpaceException full) {
             LOG.warn("a received snapshot was not installed: {}", full.getMessage());
-            space.onWritten(from.index(), true, written.capacity());
+            space.onWritten(from.index(), 0, true, written.capacity());
             abort(from);
         }
     }
@@ -457,7 +469,8 @@ final class SnapshotTransfers {
                 consensus.snapshotFailed(e.getKey(), now);
             } else {
                 if (transfer.bytesInFlight() > 0 && transfer.reads == 0 && now - transfer.activeAt >= RESEND_NANOS) {
-                    transfer.restartAt(transfer.offset);
+                    transfer.slowStart = 1;
+                    readAndSend(e.getKey(), transfer, transfer.offset, PROBE_BYTES, now);
                 }
                 fillWindow(e.getKey(), transfer, now);
                 if (transfer.measuring && !transfer.stepRunning && now - transfer.pausedUntil >= 0) {

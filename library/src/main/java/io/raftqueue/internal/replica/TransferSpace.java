@@ -34,6 +34,8 @@ final class TransferSpace {
     private long blockedIndex;
     /** Whether the last chunk did not fit. */
     private boolean full;
+    /** Whether a full disk has made a transfer start over. If only fsync reports that, later chunks seem to fit. */
+    private boolean startedOver;
     /** The free space plus what the transfer has stored, as of the last chunk. */
     private long capacity = UNKNOWN;
 
@@ -63,11 +65,12 @@ final class TransferSpace {
     }
 
     /** Called after each chunk, and after an installation that found the disk full. */
-    void onWritten(long snapshotIndex, boolean diskFull, long newCapacity) {
+    void onWritten(long snapshotIndex, long nextOffset, boolean diskFull, long newCapacity) {
         full = diskFull;
         capacity = newCapacity;
         if (diskFull) {
             blockedIndex = snapshotIndex;
+            startedOver |= nextOffset == 0;
             if (shortage == null && !deleting) { // an older leader never reports the size
                 shortage = "the disk is too small to catch up: the snapshot needs more than the " + mebibytes(capacity)
                         + " that are available; free some space or enlarge the disk";
@@ -92,6 +95,7 @@ final class TransferSpace {
 
     private void unblock() {
         blockedIndex = 0;
+        startedOver = false;
         shortage = null;
     }
 
@@ -120,7 +124,7 @@ final class TransferSpace {
 
     private void decide(SpaceReport report) {
         long needed = report.bytes() + log.spaceToInstall();
-        if (needed <= capacity && !full) {
+        if (needed <= capacity && !full && !startedOver) {
             unblock();
             return;
         }
@@ -142,7 +146,7 @@ final class TransferSpace {
         shortage = fits || hasDamagedLog()
                 ? sizes + mebibytes(capacity)
                         + " are available; free some space, or wait: this node replaces its old files"
-                        + " once all members are upgraded and no other voter is damaged"
+                        + " once all members are upgraded and the leader is not damaged"
                 : sizes + "at most " + mebibytes(capacity + discardable) + " would be available without this node's own"
                         + " messages; free some space, enlarge the disk, or drain the queues";
     }
@@ -175,6 +179,7 @@ final class TransferSpace {
             } finally {
                 env.raftThread().accept(() -> {
                     deleting = false;
+                    startedOver = false;
                     capacity = UNKNOWN;
                     next.run();
                 });

@@ -38,15 +38,19 @@ class SnapshotTransferTest {
         return scenario;
     }
 
-    private static void transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
+    /** Returns whether the receiver has reported a full disk. */
+    private static boolean transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
+        boolean full = false;
         try (OutgoingSnapshot source = from.openSnapshotSource(snapshot -> List.of())) {
             while (!to.complete()) {
                 byte[] chunk = source.read(to.offset(), chunkBytes);
                 assertThat(chunk).isNotEmpty();
                 to.write(to.offset(), chunk);
+                full |= to.isDiskFull();
             }
             assertThat(source.read(to.offset(), 10)).isEmpty();
         }
+        return full;
     }
 
     private static void assertSameState(LogQueueModel follower, LogQueueModel leader, String scenario) {
@@ -407,9 +411,28 @@ class SnapshotTransferTest {
             LogFixture f = open(disk);
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             disk.faultIn(failingOperation + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
-            transfer(leader.log, receiver, 1 << 20);
+            assertThat(transfer(leader.log, receiver, 1 << 20))
+                    .as("reports no space to %s", operation)
+                    .isTrue();
             receiver.install();
             assertSameState(new LogQueueModel(open(disk.crash(n -> false)).log), leader, "no space to " + operation);
         }
+    }
+
+    @Test
+    void aDeviceThatIsFullAtAnFsyncOfTheStateIsReported() {
+        LogQueueModel leader = leader();
+        leader.send(1, 1, 10);
+        leader.log.publish(leader.log.draftSnapshot(
+                new StoredSnapshot(leader.applied, 4, 0, EncodedState.of(new byte[9 << 20]), new byte[] {9})));
+        SimulatedDisk traced = new SimulatedDisk(true);
+        assertThat(transfer(leader.log, open(traced).log.receiveSnapshot(), 1 << 20))
+                .isFalse();
+
+        int fsync = traced.trace().indexOf("force snapshot-000000000000.snap.tmp");
+        assertThat(fsync).isPositive();
+        SimulatedDisk disk = new SimulatedDisk().faultIn(fsync + 1L, Fault.NO_SPACE);
+        assertThat(transfer(leader.log, open(disk).log.receiveSnapshot(), 1 << 20))
+                .isTrue();
     }
 }

@@ -11,6 +11,7 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a follower whose disk cannot hold a received snapshot beside its own copy of the backlog. */
 @Tag("deterministic")
@@ -141,11 +144,7 @@ class MakingRoomScenariosTest {
         assertThat(notReady()).noneMatch(reason -> reason.contains("disk"));
     }
 
-    @Test
-    @Tag("gate")
-    void followerWaitsWhileAnotherVoterIsDamaged() {
-        startCluster();
-        fallBehind(1);
+    private void letThirdReportDamage() {
         scenario.nodes.interceptor = e ->
                 e.message() instanceof PeerMessage.MemberReport && e.senderId().equals(third.name)
                         ? new PeerMessage.Envelope(
@@ -157,11 +156,65 @@ class MakingRoomScenariosTest {
                                 new PeerMessage.Damaged())
                         : e;
         scenario.advance(2);
-        lagging.start();
-        assertDeletesNothing("no other voter is damaged");
+        assertThat(leader.core.membership.damage().isVoterDamagedBesides(lagging.incarnation()))
+                .isTrue();
+    }
 
-        scenario.nodes.interceptor = e -> e;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void followerMakesRoomAfterADamagedVoterHasDied(boolean leaderRestarts) {
+        startCluster();
+        fallBehind(1);
+        letThirdReportDamage();
+        scenario.nodes.crash(third, false);
+        if (leaderRestarts) {
+            scenario.nodes.crash(leader, false);
+            leader.start();
+        }
+        lagging.start();
         assertCatchesUp();
+        send(1);
+    }
+
+    /** Until the leader has read every body, the damaged log may have the only intact copy of one. */
+    @Test
+    void besideADamagedVoterOnlyAMeasuredTransferPermitsDeleting() {
+        startCluster();
+        fallBehind(1);
+        letThirdReportDamage();
+        StartupDamage.MISSING_VOTE.apply(lagging.disk);
+        List<PeerMessage.SpaceReport> reports = new ArrayList<>();
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceReport report) || reports.add(report);
+        scenario.nodes.start(lagging);
+        assertCatchesUp();
+        assertThat(reports)
+                .filteredOn(report -> report.bytes() == 0)
+                .isNotEmpty()
+                .noneMatch(PeerMessage.SpaceReport::mayDelete);
+    }
+
+    /** The free space does not show the quota, and the leader's reports arrive when the writes of the next attempt succeed. */
+    @Test
+    void followerMakesRoomUnderAQuotaThatNoWriteReports() {
+        startCluster();
+        fallBehind(8);
+        SimulatedDisk disk = lagging.disk.capacity(Long.MAX_VALUE / 4);
+        long quota = disk.used() + 16 * BYTES;
+        lagging.start();
+        disk.fsyncLatency(() -> {
+            if (isReceiving() && disk.used() > quota) {
+                disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
+            }
+            return 0;
+        });
+        scenario.nodes.network.inboundBytesPerSecond[lagging.slot] = 500_000;
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceReport) || isReceiving();
+        scenario.within(60, lagging.core::isDamaged);
+        assertCatchesUp();
+    }
+
+    private boolean isReceiving() {
+        return lagging.disk.list().stream().anyMatch(name -> name.startsWith("carried-") && name.endsWith(".tmp"));
     }
 
     @Test

@@ -137,9 +137,37 @@ class SnapshotTransfersTest {
         }
         int sent = chunks().size();
         node.advance(core, 1_500);
+        assertThat(chunks().get(sent).bytes()).hasSize(SnapshotTransfers.PROBE_BYTES);
+        acknowledged = sent;
+        acknowledgeOldestChunk();
         assertThat(chunks().subList(sent, chunks().size()))
                 .extracting(SnapshotChunk::offset)
-                .containsExactly(4L * SnapshotTransfers.CHUNK_BYTES);
+                .containsExactly(4L * SnapshotTransfers.CHUNK_BYTES, 4L * SnapshotTransfers.CHUNK_BYTES + 1);
+    }
+
+    @Test
+    void transferInWhichOnlyProbesArriveTimesOut() {
+        transfers.begin(LAGGING, node.now);
+        for (int probes = 0; probes < 14; probes++) {
+            assertThat(transfers.sending()).isOne();
+            node.runDiskTasks();
+            node.advance(core, 1_500);
+            acknowledged = chunks().size() - 1;
+            acknowledgeOldestChunk();
+        }
+        assertThat(transfers.sending()).isZero();
+    }
+
+    @Test
+    void silentReceiverLeavesTheWindowToOthers() {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < 16; responses++) {
+            acknowledgeOldestChunk();
+        }
+        transfers.begin(addLearner(3), node.now);
+        node.runDiskTasks();
+        node.advance(core, 1_500);
+        assertThat(chunks().stream().map(SnapshotChunk::transferId).distinct()).hasSize(2);
     }
 
     @Test

@@ -269,7 +269,8 @@ class TransferScenariosTest {
         scenario.network = (to, message) -> {
             if (to == lagging && message instanceof SnapshotChunk chunk) {
                 transfers.add(chunk.transferId());
-                return !sent.add(List.of(chunk.transferId(), chunk.offset())); // each chunk takes a second
+                long number = chunk.offset() / SnapshotTransfers.CHUNK_BYTES; // a probe shifts the offsets
+                return !sent.add(List.of(chunk.transferId(), number)); // each chunk takes a second
             }
             return to != lagging || !hasEntries(message) || ++chunks <= 8;
         };
