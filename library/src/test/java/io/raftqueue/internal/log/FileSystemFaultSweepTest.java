@@ -58,6 +58,7 @@ class FileSystemFaultSweepTest {
             maintain(model);
             sendSparse(model);
             model.log.sync();
+            assertThat(model.log.damage().status().exists()).isFalse();
             confirmed = model.queues;
         });
     }
@@ -78,6 +79,7 @@ class FileSystemFaultSweepTest {
     }
 
     private static void maintain(LogQueueModel model) {
+        model.log.sync();
         model.log.committed(model.applied);
         for (LogVerifier pass = model.log.newVerifier(); !pass.isComplete(); ) {
             pass.verify(1 << 20);
@@ -135,6 +137,8 @@ class FileSystemFaultSweepTest {
                 run(DATA, FileSystemFaultSweepTest::maintain);
             } catch (IOException | LogException stopped) {
                 outcome = "stopped with " + stopped.getClass().getSimpleName();
+            } catch (RuntimeException unexpected) {
+                losses.add("%s at %s number %d: threw %s".formatted(fault, operation, n, unexpected));
             }
             assertThat(faults.end()).as("reached %s number %d", operation, n).isTrue();
             try {

@@ -64,6 +64,7 @@ public final class PathFaults extends ForwardingProvider {
         this.remaining = n;
         this.selected = selected;
         struck = null;
+        operations.clear();
     }
 
     /** Runs the action before each operation of this kind. */
@@ -78,7 +79,7 @@ public final class PathFaults extends ForwardingProvider {
         return struck != null;
     }
 
-    /** Returns all operations so far. */
+    /** Returns the operations since the last {@link #inject}. */
     public synchronized List<Operation> operations() {
         return List.copyOf(operations);
     }
