@@ -113,8 +113,8 @@ final class FilesInUse {
     /** Renews the lock, and throws if it is lost. */
     void checkLock(DirectoryLock lock) throws IOException {
         if (!passes(lockFile, lock::renew)) {
-            throw new IOException("another program has deleted or replaced the file " + DirectoryLock.FILE
-                    + ", or has taken its lock. Make sure that only one process uses the directory, then restart");
+            throw new IOException("another program has deleted or replaced the file LOCK, or has taken its lock."
+                    + " Make sure that only one process uses the directory, then restart");
         }
     }
 
