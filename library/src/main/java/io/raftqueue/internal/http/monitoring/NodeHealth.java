@@ -112,11 +112,7 @@ final class NodeHealth {
                     unreachableText + ": "
                             + (up <= majority ? "one more failure stops the queue" : "a majority is still up"),
                     "Start " + (several ? "them" : "it") + " again with the same command line, or check the network. "
-                            + (!managed
-                                    ? "Remove a node that will not come back."
-                                    : status.figures().getOrDefault(VoterFigures.STANDBYS, 0.0) > 0
-                                            ? "A standby replaces a voter that is silent for a minute."
-                                            : "No standby can take over: start another instance."));
+                            + (!managed ? "Remove a node that will not come back." : describeReplacement()));
         }
         String withoutVote = unreachable(member -> managed && !member.voter());
         if (!leaderless && !withoutVote.isEmpty()) {
@@ -137,6 +133,13 @@ final class NodeHealth {
                         "It catches up automatically. If the lag grows, its disk or network is too slow.");
             }
         }
+    }
+
+    private String describeReplacement() {
+        return (status.figures().getOrDefault(VoterFigures.STANDBYS, 0.0) > 0
+                        ? "A standby replaces an unlisted voter after 3 s, and a listed one after a minute."
+                        : "No standby can take over: start another instance.")
+                + " A listed voter is replaced only if listed members keep the majority of the votes.";
     }
 
     private String unreachable(Predicate<MemberStatus> selected) {

@@ -57,12 +57,13 @@ class StandbyHealthTest {
 
     @Test
     void aStandbyIsNoRedundancyUntilItVotes() {
+        String limit = "A listed voter is replaced only if listed members keep the majority of the votes.";
         assertThat(issues("b", "c"))
                 .singleElement()
                 .asString()
                 .startsWith("critical: c is unreachable: one more failure stops the queue")
-                .endsWith("A standby replaces a voter that is silent for a minute.");
-        assertThat(issues("b", "cd").get(0)).endsWith("No standby can take over: start another instance.");
+                .endsWith("A standby replaces an unlisted voter after 3 s, and a listed one after a minute. " + limit);
+        assertThat(issues("b", "cd").get(0)).endsWith("No standby can take over: start another instance. " + limit);
     }
 
     @Test
