@@ -186,6 +186,9 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * Shuts the node down gracefully: transfers leadership if it is the leader, completes in-flight requests, and
      * releases the directory. Callers that are waiting for a message get {@link ClosedException}. Idempotent.
      *
+     * <p>With {@link RaftNodeBuilder#voters}, an unlisted voter keeps running while a standby may still take its vote, for up to
+     * 20 seconds from the start of this call. Its workers drain during that time.
+     *
      * <p>If the majority needs this member while the workers of others are closing, it keeps running until they have
      * finished, for at most their {@linkplain WorkerOptions#drain() drain} time and three seconds.
      *

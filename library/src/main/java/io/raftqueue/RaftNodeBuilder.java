@@ -137,7 +137,9 @@ public final class RaftNodeBuilder {
     /**
      * Lets the cluster manage its own membership, so that instances can come and go. The leader keeps this many voters.
      * Further members are standbys: they hold a copy and offer the whole API, but do not count toward the majority. A
-     * standby replaces a voter that has been silent for a minute. Use the same value on every node.
+     * standby replaces an unlisted voter after three seconds without a response, and a listed one after a minute if the listed
+     * nodes keep the majority of the votes. A new standby is not ready while such a replacement is pending. Use the same value
+     * on every node.
      *
      * <p>{@link #members} must then have this many entries. The listed nodes are expected to return, and are never
      * removed automatically; they use their listed address, whatever {@link #raftAddress} says. Any other node needs a {@link #raftAddress}, finds the cluster through the list, and is

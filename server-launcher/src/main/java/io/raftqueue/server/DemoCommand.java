@@ -45,7 +45,7 @@ final class DemoCommand implements Callable<Integer> {
         var out = java.util.Objects.requireNonNull(spec).commandLine().getOut();
         OptionValue<Transport> chosen = TransportSettings.choose(transport, engine, System.getenv());
         var demo = new Demo(out, chosen == null ? null : chosen.value());
-        Shutdown shutdown = Shutdown.onSignal(demo::close);
+        Shutdown shutdown = Shutdown.onSignal(demo::close, Shutdown.TIMEOUT);
         try (demo) {
             boolean asExpected = demo.run();
             if (!once) {

@@ -34,7 +34,7 @@ public final class Main {
         }
         // A node that gets SIGTERM early in startup has nothing to close, but must still exit with 0.
         boolean runsNode = args.length == 0 || args[0].startsWith("-");
-        Shutdown early = runsNode ? Shutdown.onSignal(() -> {}) : null;
+        Shutdown early = runsNode ? Shutdown.onSignal(() -> {}, Shutdown.TIMEOUT) : null;
         SerialFilter.install();
         shortenDnsCache();
         if (args.length > 0 && (SingleCommandLine.SHORT_CLIENTS.contains(args[0]) || args[0].equals("rehearse"))) {

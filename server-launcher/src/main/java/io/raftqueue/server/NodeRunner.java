@@ -39,7 +39,10 @@ final class NodeRunner implements NodeListener {
 
     /** Runs until the node fails fatally. A signal ends the JVM independently of this method. */
     int run() {
-        Shutdown shutdown = Shutdown.onSignal(this::close);
+        boolean unlisted = settings.voters() > 0
+                && settings.members().stream().noneMatch(member -> member.startsWith(settings.id() + "="));
+        Shutdown shutdown =
+                Shutdown.onSignal(this::close, unlisted ? Shutdown.TIMEOUT_WITH_HANDOVER : Shutdown.TIMEOUT);
         BufferedConsole.install();
         try {
             RunningNode started = RunningNode.start(settings, this);

@@ -18,10 +18,13 @@ final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
     /** Less than the ten seconds that the documentation promises and that Docker allows by default. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(9);
+    static final Duration TIMEOUT = Duration.ofSeconds(9);
 
-    /** The same, including the time for the last log lines. */
-    private static final Duration TIMEOUT_WITH_LOG = TIMEOUT.plusMillis(500);
+    /** For a node that may wait 20 s until a standby takes its vote. The documentation promises 25 s. */
+    static final Duration TIMEOUT_WITH_HANDOVER = Duration.ofSeconds(24);
+
+    /** The additional time for the last log lines. */
+    private static final Duration LOG_TIMEOUT = Duration.ofMillis(500);
 
     /** How long the node may keep running for members that are draining. The rest is for the transfer of its leadership. */
     static final Duration MAX_STAY = Duration.ofSeconds(5);
@@ -29,11 +32,13 @@ final class Shutdown {
     private static final AtomicReference<Shutdown> LATEST = new AtomicReference<>();
 
     private final Runnable close;
+    private final Duration timeout;
     private volatile boolean exiting;
     private volatile int exitCode;
 
-    private Shutdown(Runnable close) {
+    private Shutdown(Runnable close, Duration timeout) {
         this.close = close;
+        this.timeout = timeout;
     }
 
     /**
@@ -41,8 +46,8 @@ final class Shutdown {
      *
      * @param close must be safe to call at any time, from any thread
      */
-    static Shutdown onSignal(Runnable close) {
-        var shutdown = new Shutdown(close);
+    static Shutdown onSignal(Runnable close, Duration timeout) {
+        var shutdown = new Shutdown(close, timeout);
         Runtime.getRuntime().addShutdownHook(new Thread(shutdown::runHook, "shutdown"));
         Signals.onSignal(List.of("HUP"), shutdown::onHangup);
         Shutdown previous = LATEST.getAndSet(shutdown);
@@ -71,7 +76,7 @@ final class Shutdown {
             if (signalled) {
                 closeInTime();
             }
-            BufferedConsole.flushBeforeExit(TIMEOUT_WITH_LOG.minusNanos(System.nanoTime() - start));
+            BufferedConsole.flushBeforeExit(timeout.plus(LOG_TIMEOUT).minusNanos(System.nanoTime() - start));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -95,8 +100,8 @@ final class Shutdown {
                 "closer");
         closer.setDaemon(true);
         closer.start();
-        if (!closed.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-            LOG.warn("still not closed after {} s: forcing exit, which loses no data", TIMEOUT.toSeconds());
+        if (!closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+            LOG.warn("still not closed after {} s: forcing exit, which loses no data", timeout.toSeconds());
         }
     }
 }

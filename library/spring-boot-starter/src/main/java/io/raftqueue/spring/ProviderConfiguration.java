@@ -6,7 +6,6 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.util.List;
 import java.util.Optional;
@@ -18,13 +17,11 @@ import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.aot.AbstractAotProcessor;
-import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.SpringProperties;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -82,11 +79,7 @@ class ProviderConfiguration {
 
     @Bean(NODE)
     @Conditional(NodeMode.class)
-    RaftNode raftQueueNode(
-            ConfigurableApplicationContext context,
-            RaftQueueProperties properties,
-            AddedProperties added,
-            ObjectProvider<SslBundles> bundles)
+    RaftNode raftQueueNode(RaftQueueProperties properties, AddedProperties added, ObjectProvider<SslBundles> bundles)
             throws InterruptedException {
         if (properties.temporary()) {
             return temporaryNode(properties);
@@ -115,21 +108,10 @@ class ProviderConfiguration {
             added.electionTimeout().ifPresent(node::electionTimeout);
             added.maxHeap().map(DataSize::toBytes).ifPresent(node::maxHeapBytes);
             tls(properties, bundles).ifPresent(node::tls);
-            return announcingShutdown(node.start(), context);
+            return node.start();
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw cannotStart("node", e);
         }
-    }
-
-    /** The node closes last, so the handover of its vote would otherwise add to the time that the listeners drain. */
-    @SuppressWarnings("ReferenceEquality") // events of child contexts arrive here too
-    private static RaftNode announcingShutdown(RaftNode node, ConfigurableApplicationContext context) {
-        context.addApplicationListener(event -> {
-            if (event instanceof ContextClosedEvent && event.getSource() == context) {
-                InternalNode.of(node).announceClosing();
-            }
-        });
-        return node;
     }
 
     /** Waits for the election, so that a test finds the application healthy as soon as it has started. */

@@ -3,6 +3,7 @@ package io.raftqueue.spring;
 import io.micrometer.observation.ObservationRegistry;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import io.raftqueue.spring.internal.listener.ListenerContainer;
 import io.raftqueue.spring.internal.listener.ListenerScanner;
@@ -16,10 +17,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
+import org.springframework.context.event.ContextClosedEvent;
 
 /**
  * Configures RaftQueue from the {@link RaftQueueProperties}, on Spring Boot 3.5 and 4. Each bean backs off if the
@@ -61,6 +65,28 @@ public class RaftQueueAutoConfiguration {
     @ConditionalOnMissingBean(QueueProvider.class)
     InactiveStarter raftQueueInactive(ConfigurableApplicationContext context, RaftQueueProperties properties) {
         return new InactiveStarter(context.getBeanFactory());
+    }
+
+    /**
+     * A node closes last, so the handover of its vote would otherwise add to the time that the listeners drain. A node that is
+     * not this context's to destroy keeps its vote.
+     */
+    @Bean
+    @ConditionalOnBean(QueueProvider.class)
+    @SuppressWarnings("ReferenceEquality") // events of child contexts arrive here too
+    ApplicationListener<ApplicationEvent> raftQueueShutdownAnnouncer(ConfigurableApplicationContext context) {
+        return event -> {
+            if (!(event instanceof ContextClosedEvent) || event.getSource() != context) {
+                return;
+            }
+            var beans = context.getBeanFactory();
+            for (String name : beans.getBeanDefinitionNames()) {
+                if (beans.getSingleton(name) instanceof RaftNode node
+                        && !"".equals(beans.getBeanDefinition(name).getDestroyMethodName())) {
+                    InternalNode.of(node).announceClosing();
+                }
+            }
+        };
     }
 
     /** @param properties binding them has filled {@code settings} */

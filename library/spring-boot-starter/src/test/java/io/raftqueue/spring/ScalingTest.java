@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -105,6 +109,35 @@ class ScalingTest {
         standby.close();
         awaitMembers(listed.get(0), List.of("app-0", "app-1", "app-2"), 3);
         assertThat(orders.take()).isEqualTo("hello");
+    }
+
+    /** A node whose bean has no destroy method outlives the context. */
+    @ParameterizedTest
+    @CsvSource({"(inferred), true", "'', false"})
+    void theApplicationsOwnNodeBeginsItsHandoverBeforeTheDrain(String destroyMethod, boolean expected)
+            throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.builder()
+                .id("own")
+                .voters(3)
+                .raftAddress("127.0.0.1:" + port)
+                .directory(directory)
+                .bootstrap()
+                .start());
+        node.awaitReady(TIMEOUT);
+        var announced = new AtomicBoolean();
+        var observed = (RaftNode) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {InternalNode.class}, (proxy, method, arguments) -> {
+                    announced.compareAndSet(false, method.getName().equals("announceClosing"));
+                    return method.invoke(node, arguments);
+                });
+        var application = applications.start(
+                List.of(Applications.StarterOnly.class),
+                context -> context.registerBean(
+                        RaftNode.class, () -> observed, bean -> bean.setDestroyMethodName(destroyMethod)));
+
+        application.close();
+
+        assertThat(announced.get()).isEqualTo(expected);
     }
 
     @Test

@@ -294,14 +294,28 @@ final class MembershipChanges {
             Configuration next = withoutReplaced(wanted, known != null).with(wanted);
             int limit = voters.isEnabled() ? MAX_MEMBERS_WITH_STANDBYS : VoterPolicy.MAX_VOTERS;
             return next.members().size() > Math.max(limit, current().members().size())
-                    ? conflict("the cluster has " + limit + " members, which is the maximum"
-                            + (voters.isEnabled() ? ": let further instances connect as clients" : ""))
+                    ? tooManyMembers(limit, now)
                     : change(task, next, false, now);
         }
         if (automatic.standsBy(incarnation)) {
             return new Verdict(Status.CATCHING_UP, request.id() + " is a standby");
         }
         return wanted.voter() && consensus.configurationCommitted() ? new Verdict(Status.DONE, "") : null;
+    }
+
+    /** A quick rollout can fill the cluster with killed instances. Their successors must retry until those are removed. */
+    private Verdict tooManyMembers(int limit, long now) {
+        String text = "the cluster has " + limit + " members, which is the maximum";
+        if (!voters.isEnabled()) {
+            return conflict(text);
+        }
+        return current().members().stream()
+                        .anyMatch(m -> !m.voter() && !voters.isListed(m) && !reachability.isReachable(m, now))
+                ? new Verdict(
+                        Status.CHANGE_IN_PROGRESS,
+                        text + ", but a " + ReleasedPhrase.CHANGE_IN_PROGRESS
+                                + ": an unreachable standby is removed after a minute")
+                : conflict(text + ": let further instances connect as clients");
     }
 
     private @Nullable Verdict contact(MembershipTask task, long now) {

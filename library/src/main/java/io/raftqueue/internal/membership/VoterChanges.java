@@ -12,6 +12,7 @@ import io.raftqueue.internal.membership.VoterPolicy.Option;
 import io.raftqueue.internal.membership.VoterPolicy.Step;
 import io.raftqueue.internal.net.PeerMessage.LeaderReport;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class VoterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
+    private static final long UNRESPONSIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long SILENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** A transfer of leadership holds back all writes for up to one election timeout, so attempts are this many apart. */
@@ -43,6 +45,9 @@ final class VoterChanges {
 
         /** Until this time, a learner counts as caught up. */
         long caughtUpUntil;
+
+        /** The last time at which it was no candidate for a vote. */
+        long candidateSince;
 
         boolean silent;
 
@@ -57,6 +62,7 @@ final class VoterChanges {
         Tracked(long now) {
             respondedAt = now;
             caughtUpUntil = now;
+            candidateSince = now;
         }
     }
 
@@ -122,6 +128,17 @@ final class VoterChanges {
         return tracked.computeIfAbsent(member, unknown -> new Tracked(now));
     }
 
+    private Tracked track(Node node, long now) {
+        return track(member(node.id()).incarnation(), now);
+    }
+
+    private Member member(String id) {
+        return configuration().members().stream()
+                .filter(m -> m.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+    }
+
     private Configuration configuration() {
         return Objects.requireNonNull(consensus.configuration(), "a leader has a configuration");
     }
@@ -130,7 +147,12 @@ final class VoterChanges {
     void tick(long now) {
         List<Node> nodes = observe(now);
         boolean settled = consensus.configurationCommitted() && configuration().isVoter(self.incarnation());
-        Optional<Step> step = settled ? VoterPolicy.next(voters.target(), nodes) : Optional.empty();
+        // The longest-standing candidate goes first, or two members that pause in turn would pass a vote back and
+        // forth.
+        List<Node> ranked = nodes.stream()
+                .sorted(Comparator.comparingLong(node -> track(node, now).candidateSince - now))
+                .toList();
+        Optional<Step> step = settled ? VoterPolicy.next(voters.target(), ranked) : Optional.empty();
         if (step.isPresent() && carryOut(step.get(), now)) {
             nodes = observe(now);
         }
@@ -164,6 +186,9 @@ final class VoterChanges {
                     now - known.caughtUpUntil < 0 && now - known.respondedAt <= electionTimeoutNanos,
                     voters.reports.optionOf(id));
             known.silent = node.isSilent();
+            if (!node.isCandidate()) {
+                known.candidateSince = now;
+            }
             if (node.isLive()) {
                 checkTarget(member, known);
             }
@@ -180,6 +205,8 @@ final class VoterChanges {
             return Contact.CLOSED;
         } else if (now - known.respondedAt >= SILENT_NANOS) {
             return Contact.SILENT;
+        } else if (now - known.respondedAt >= UNRESPONSIVE_NANOS) {
+            return Contact.UNRESPONSIVE;
         }
         return reachability.isReachable(member, now) ? Contact.LIVE : Contact.DOWN;
     }
@@ -210,10 +237,7 @@ final class VoterChanges {
     /** Returns whether the configuration has changed. */
     private boolean carryOut(Step step, long now) {
         Configuration members = configuration();
-        Member member = members.members().stream()
-                .filter(m -> m.id().equals(step.id()))
-                .findFirst()
-                .orElseThrow();
+        Member member = member(step.id());
         if (step.action() == Action.TRANSFER_LEADERSHIP) {
             Long last = transferredAt;
             if (last == null || now - last >= TRANSFER_PAUSE_TIMEOUTS * electionTimeoutNanos) {
@@ -239,13 +263,26 @@ final class VoterChanges {
         return true;
     }
 
+    /**
+     * Whether a candidate may still have to replace a voter. One whose machine has just failed counts as live, so each must
+     * have responded since the candidate caught up.
+     */
+    private boolean mayBeNeeded(Node candidate, List<Node> nodes, long now) {
+        long since = track(candidate, now).candidateSince;
+        return nodes.stream()
+                .filter(node -> node.voter() && (!node.isLive() || track(node, now).respondedAt - since <= 0))
+                .anyMatch(voter -> VoterPolicy.wouldReplace(voters.target(), nodes, voter));
+    }
+
     /** @param idle whether the configuration is committed, and no step is due */
     private void report(List<Node> nodes, boolean idle, long now) {
         List<String> standbys = nodes.stream()
                 .filter(node -> !node.voter() && !node.isCatchingUp())
                 .map(Node::id)
                 .toList();
-        boolean expectsCandidate = nodes.stream().anyMatch(Node::isCatchingUp);
+        // A standby that does not respond counts too: it may be paused, or behind a congested link.
+        boolean expectsCandidate =
+                nodes.stream().anyMatch(node -> !node.voter() && !node.closing() && !node.isSilent());
         long index = consensus.configurationIndex();
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
@@ -253,7 +290,11 @@ final class VoterChanges {
                     consensus.term(),
                     index,
                     standbys,
-                    node.voter() || (idle && node.isCandidate() && node.option() == Option.SET),
+                    node.voter()
+                            || (idle
+                                    && node.isCandidate()
+                                    && node.option() == Option.SET
+                                    && !mayBeNeeded(node, nodes, now)),
                     node.closing() && (node.voter() ? idle && !expectsCandidate : consensus.configurationCommitted()),
                     index == changeIndex ? changeMillis : 0,
                     index == changeIndex ? change : "");

@@ -19,6 +19,8 @@ final class VoterPolicy {
         LIVE,
         /** It does not respond, but may be restarting. */
         DOWN,
+        /** It has not responded for 3 s. */
+        UNRESPONSIVE,
         /** It is unlisted, announced its shutdown, and is gone. */
         CLOSED,
         /** It has not responded for a minute. */
@@ -63,8 +65,19 @@ final class VoterPolicy {
             return !listed && option == Option.SET;
         }
 
+        /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
+        private boolean isLost() {
+            return isSilent() || (yields() && contact == Contact.UNRESPONSIVE);
+        }
+
+        private Node asSilent() {
+            return new Node(id, voter, leader, listed, Contact.SILENT, closing, caughtUp, option);
+        }
+
         private String describeSilence() {
-            return contact == Contact.CLOSED ? "it has closed" : "it has not responded for a minute";
+            return contact == Contact.CLOSED
+                    ? "it has closed"
+                    : "it has not responded for " + (isSilent() ? "a minute" : "3 s");
         }
     }
 
@@ -94,10 +107,20 @@ final class VoterPolicy {
                 .toList();
     }
 
-    /** Returns the next step for a committed configuration, if one is due. */
+    /** Returns the next step for a committed configuration, if one is due. Of equal candidates, it promotes the first. */
     static Optional<Step> next(int target, List<Node> members) {
         var policy = new VoterPolicy(target, members);
         return policy.approachTarget().or(policy::promoteWithoutOption).or(policy::removeSilent);
+    }
+
+    /** Whether a step would become due if this voter never responded again. */
+    static boolean wouldReplace(int target, List<Node> members, Node voter) {
+        return next(
+                        target,
+                        members.stream()
+                                .map(node -> node.equals(voter) ? node.asSilent() : node)
+                                .toList())
+                .isPresent();
     }
 
     private Optional<Step> approachTarget() {
@@ -107,15 +130,15 @@ final class VoterPolicy {
             return promote(any -> true, count);
         }
         if (voters.size() > target) {
-            return demoteSilent()
+            return demoteLost()
                     .or(this::demoteClosing)
                     .or(() -> demote(voter -> voter.yields() && !voter.isLive(), count))
                     .or(() -> demote(Node::yields, count));
         }
-        // A silent voter goes first: a fourth voter would raise the majority to three, all of which must then stay up.
+        // A lost voter goes first: a fourth voter would raise the majority to three, all of which must then stay up.
         return candidates.isEmpty()
                 ? Optional.empty()
-                : demoteSilent().or(this::replaceClosing).or(this::replaceUnlisted);
+                : demoteLost().or(this::replaceClosing).or(this::replaceUnlisted);
     }
 
     /** Promotes a candidate for a closing voter. If that is not {@linkplain #isSafe safe}, demotes the voter first. */
@@ -156,8 +179,8 @@ final class VoterPolicy {
                 .map(node -> new Step(Action.PROMOTE, node.id(), reason));
     }
 
-    private Optional<Step> demoteSilent() {
-        return demotable(Node::isSilent).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
+    private Optional<Step> demoteLost() {
+        return demotable(Node::isLost).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
     }
 
     private Optional<Step> demoteClosing() {

@@ -12,6 +12,7 @@ import io.raftqueue.internal.spi.VoterStatus.Duty;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -24,7 +25,15 @@ import org.jspecify.annotations.Nullable;
  * changed, and when this member may close. {@link VoterChanges} is the leader's part. Owned by the Raft thread.
  */
 public final class Voters {
-    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Leaves time for the rest of the shutdown within the 30 s that Kubernetes allows by default. */
+    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+    /** A member that has no vote to hand over waits only for the leader to learn that it closes. */
+    private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Any leader has replaced a dead voter by then, so one that remains is unreachable only from this member. */
+    private static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(90);
+
     private static final int MAX_CHANGES = 20;
 
     final VoterReports reports;
@@ -47,6 +56,7 @@ public final class Voters {
     private @Nullable LeaderReport pending;
 
     private boolean confirmed;
+    private @Nullable Long firstReportedReadyAt;
 
     /** Whether the leader has reported that this closing member has no handover to wait for. */
     private boolean released;
@@ -106,7 +116,7 @@ public final class Voters {
         LeaderReport report = pending;
         if (report != null && report.index() <= consensus.commitIndex()) {
             pending = null;
-            confirmed |= isEnabled() && report.ready();
+            confirmed |= isEnabled() && report.ready() && !awaitsReplacement(members, now);
             released = report.released();
             standbys = report.standbys();
         }
@@ -114,6 +124,17 @@ public final class Voters {
         while (!announced.isEmpty() && announced.firstKey() <= consensus.commitIndex()) {
             record(announced.pollFirstEntry().getValue());
         }
+    }
+
+    /** A leader of release 0.7.0 reports a standby as ready beside a dead voter, so the standby checks for one itself. */
+    private boolean awaitsReplacement(Configuration members, long now) {
+        if (firstReportedReadyAt == null) {
+            firstReportedReadyAt = now;
+        }
+        return now - firstReportedReadyAt < REPLACEMENT_NANOS
+                && !members.isVoter(self.incarnation())
+                && members.voters().stream()
+                        .anyMatch(voter -> !isListed(voter) && !reachability.isReachable(voter, now));
     }
 
     private void record(LeaderReport report) {
@@ -130,7 +151,7 @@ public final class Voters {
 
     /**
      * Whether this member may be ready without a vote: since it started or last joined, it has been a voter, or a leader
-     * has confirmed that it could be promoted and is not needed.
+     * has confirmed that it could be promoted, and that no voter is waiting to be replaced.
      */
     public boolean mayStandBy() {
         return confirmed;
@@ -151,11 +172,19 @@ public final class Voters {
     public boolean isHandingOver(long now) {
         Long since = closingSince;
         Member me = consensus.member(self.incarnation());
-        if (since == null || me == null || isListed(me) || released || now - since >= HANDOVER_NANOS) {
+        if (since == null || me == null || isListed(me) || released || now - since >= maxWaitNanos(me)) {
             return false;
         }
         UUID leader = consensus.leader();
         return leader == null ? status(now).toleratedFailures() >= 0 : reports.optionOf(leader) != Option.UNSET;
+    }
+
+    private long maxWaitNanos(Member me) {
+        Configuration members = Objects.requireNonNull(consensus.configuration(), "a member has a configuration");
+        boolean mayVote = me.voter() || !consensus.configurationCommitted();
+        boolean hasSuccessor =
+                members.members().size() > Math.min(target, members.voters().size());
+        return mayVote && hasSuccessor ? HANDOVER_NANOS : ANNOUNCEMENT_NANOS;
     }
 
     /** Whether this member is unlisted and votes, so that the majority still counts it after it has closed. */

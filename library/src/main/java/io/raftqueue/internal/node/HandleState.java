@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 final class HandleState {
     private final String queue;
     private final ReplicatedNode node;
-    private final Runnable afterClose;
+    private final boolean ownsNode;
     final Lifecycle lifecycle = new Lifecycle();
 
     @GuardedBy("this")
     private @Nullable HandleWarnings warnings;
 
-    /** @param afterClose run by each call of {@link #close()}, so that a later call waits for the first one */
-    HandleState(String queue, ReplicatedNode node, Runnable afterClose) {
+    /** @param ownsNode whether each call of {@link #close()} closes the node, so that a later call waits for the first one */
+    HandleState(String queue, ReplicatedNode node, boolean ownsNode) {
         this.queue = queue;
         this.node = node;
-        this.afterClose = afterClose;
+        this.ownsNode = ownsNode;
     }
 
     /** They are created at their first use, because each of thousands of long polls has handles of its own. */
@@ -46,12 +46,17 @@ final class HandleState {
 
     void close() {
         lifecycle.beginClose(); // every caller runs all steps, so that each returns only after the workers have stopped
+        if (ownsNode) {
+            node.announceClosing();
+        }
         node.workers.close(lifecycle);
         lifecycle.stop(this::closedException);
         node.consumers.onHandleClosed(lifecycle, this::closedException);
         node.outcomes.stop(lifecycle, this::closedException);
         lifecycle.finishClose();
-        afterClose.run();
+        if (ownsNode) {
+            node.close();
+        }
     }
 
     private ClosedException closedException() {

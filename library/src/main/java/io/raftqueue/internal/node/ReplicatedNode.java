@@ -182,7 +182,7 @@ public abstract class ReplicatedNode implements InternalNode {
 
     /** Returns a queue handle that closes {@code node} when it is closed. */
     public static <T> RaftQueue<T> owningQueue(RaftNode node, String name, PayloadCodec<T> codec) {
-        return ((ReplicatedNode) node).queue(name, codec, node::close);
+        return ((ReplicatedNode) node).queue(name, codec, true);
     }
 
     /** Enables trace propagation. Must be called before any queue or worker is created. */
@@ -386,14 +386,14 @@ public abstract class ReplicatedNode implements InternalNode {
 
     @Override
     public <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec) {
-        return queue(name, codec, () -> {});
+        return queue(name, codec, false);
     }
 
-    private <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec, Runnable afterClose) {
+    private <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec, boolean ownsNode) {
         Name.checked("queue name", name);
         Objects.requireNonNull(codec, "codec");
         var payloads = new Payloads<>(name, codec, limits, traces, clock);
-        return new ReplicatedQueue<>(this, name, payloads, limits.timeout(), new HandleState(name, this, afterClose));
+        return new ReplicatedQueue<>(this, name, payloads, limits.timeout(), new HandleState(name, this, ownsNode));
     }
 
     @Override

@@ -271,7 +271,6 @@ public final class ReplicaFacade {
 
     /** Begins a graceful shutdown, after this node's workers have drained. */
     public void beginDeparture() {
-        announceClosing();
         core.membership.departure().begin(core.now());
     }
 

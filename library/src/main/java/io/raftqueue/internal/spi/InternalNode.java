@@ -84,7 +84,7 @@ public interface InternalNode extends RaftNode {
 
     /**
      * Limits how long {@link #close()} keeps this member running for others that are draining, to this time from now. Without
-     * a limit, their drain times apply.
+     * a limit, their drain times apply. It does not shorten the handover of a vote.
      */
     default void limitStay(Duration time) {}
 

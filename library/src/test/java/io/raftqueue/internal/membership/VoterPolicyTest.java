@@ -19,7 +19,11 @@ class VoterPolicyTest {
         String id = text.substring(0, 1).toLowerCase(Locale.ROOT);
         Contact contact = text.contains("down")
                 ? Contact.DOWN
-                : text.contains("silent") ? Contact.SILENT : text.contains("closed") ? Contact.CLOSED : Contact.LIVE;
+                : text.contains("3s")
+                        ? Contact.UNRESPONSIVE
+                        : text.contains("silent")
+                                ? Contact.SILENT
+                                : text.contains("closed") ? Contact.CLOSED : Contact.LIVE;
         return new Node(
                 id,
                 !text.startsWith(id),
@@ -41,6 +45,14 @@ class VoterPolicyTest {
             A B C:closing u               | nothing
             A B C:silent                  | nothing
             A B C:silent u                | DEMOTE c: it has not responded for a minute
+            U V W:down x                  | nothing
+            U V W:3s x                    | DEMOTE w: it has not responded for 3 s
+            U V W:3s x:behind             | nothing
+            U V W:3s:old x                | nothing
+            U V W:3s:unknown x            | nothing
+            U V:3s W:3s x                 | nothing
+            U V W x:3s                    | nothing
+            A B C:3s u                    | nothing
             U V W:closed x                | DEMOTE w: it has closed
             U V W:closing                 | nothing
             U V W:closing x               | PROMOTE x: w is closing

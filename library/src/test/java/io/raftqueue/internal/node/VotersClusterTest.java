@@ -15,6 +15,7 @@ import io.raftqueue.SettingKey;
 import io.raftqueue.Subscription;
 import io.raftqueue.Tls;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.member.MemberNode;
@@ -205,6 +206,60 @@ class VotersClusterTest {
 
             await().atMost(TIMEOUT).until(() -> voters(next.node(4)), LISTED::equals);
             assertAllDelivered(next.node(1));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void votersThatWaitedInVainForAStandbyStillKeepTheMajorityForADrain() throws Exception {
+        var mayFinish = new CompletableFuture<Void>();
+        try (ClusterFixture cluster = cluster(4);
+                var log = new LoggedLines("io.raftqueue.internal.replica.runtime.Stay")) {
+            cluster.bootstrap();
+            for (int node = 2; node <= 4; node++) {
+                cluster.startAt(node, b -> b.join(cluster.raftAddress(1))).awaitReady(TIMEOUT);
+            }
+            ((ReplicatedNode) cluster.node(4)).crash();
+            RaftNode busy = cluster.node(1);
+            orders(busy).send("long");
+            Worker worker =
+                    orders(busy).subscribe(WorkerOptions.of(1).drain(TIMEOUT.multipliedBy(2)), job -> mayFinish.get());
+            await().atMost(TIMEOUT).until(() -> worker.running() == 1);
+            var drained = CompletableFuture.runAsync(worker::close, task -> new Thread(task).start());
+            var stopped = CompletableFuture.runAsync(
+                    () -> stopTogether(cluster, IntStream.of(2, 3)), task -> new Thread(task).start());
+
+            await().atMost(TIMEOUT)
+                    .until(() -> stopped.isDone() || log.drain().toString().contains("keeps running"));
+            boolean leftEarly = stopped.isDone();
+            mayFinish.complete(null);
+
+            assertThat(leftEarly).isFalse();
+            drained.get();
+            assertThat(busy.queueStats("orders").acked()).isEqualTo(1);
+            stopped.get();
+        }
+    }
+
+    @Test
+    void aQueueThatOwnsItsNodeBeginsTheHandoverBeforeTheDrain() throws Exception {
+        var mayFinish = new CompletableFuture<Void>();
+        try (ClusterFixture cluster = cluster(1)) {
+            cluster.bootstrap();
+            var node = (MemberNode) cluster.node(1);
+            RaftQueue<String> owner = ReplicatedNode.owningQueue(node, "orders", PayloadCodec.string());
+            orders(node).send("long");
+            Worker worker = owner.subscribe(WorkerOptions.of(1).drain(TIMEOUT.multipliedBy(2)), job -> mayFinish.get());
+            await().atMost(TIMEOUT).until(() -> worker.running() == 1);
+
+            var closed = CompletableFuture.runAsync(owner::close, task -> new Thread(task).start());
+            try {
+                await().atMost(TIMEOUT)
+                        .until(() -> node.voterStatus().members().get(0).closing());
+            } finally {
+                mayFinish.complete(null);
+            }
+            closed.get();
         }
     }
 

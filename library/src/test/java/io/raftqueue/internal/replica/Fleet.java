@@ -12,6 +12,7 @@ import io.raftqueue.internal.membership.Voters;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.spi.VoterStatus;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -98,6 +99,20 @@ final class Fleet {
     void close(Collection<SimulatedMember> members) {
         members.forEach(this::signal);
         within(10, () -> members.stream().noneMatch(m -> m.up));
+    }
+
+    /** Shuts the instances down together, and returns how long the last one took. Kubernetes would allow 30 s. */
+    Duration closeWithinGracePeriod(Collection<SimulatedMember> members) {
+        long start = steps;
+        members.forEach(this::signal);
+        within(30, () -> members.stream().noneMatch(m -> m.up));
+        return Duration.ofSeconds(steps - start).dividedBy(STEPS_PER_SECOND);
+    }
+
+    /** For this long, the instances receive no entries. If {@code stalled}, they receive no heartbeats either. */
+    void lag(Collection<SimulatedMember> members, int seconds, boolean stalled) {
+        long end = steps + (long) seconds * STEPS_PER_SECOND;
+        scenario.network = (to, message) -> steps >= end || !members.contains(to) || !(stalled || message.isBulk());
     }
 
     /** Ends the process, which breaks its connections. */

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.consensus.Configuration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,58 @@ class VoterSimulationTest {
                 70, () -> fleet.voters().size() == target && fleet.members().size() == back.size());
         assertThat(back.stream().map(member -> member.name)).containsAll(fleet.voters());
         fleet.checkMessages();
+    }
+
+    /** The platform knows nothing of votes. It stops an old instance, for good, as soon as a new one is ready. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aPlatformThatActsOnReadinessAloneKeepsTheMajority(long seed) {
+        int target = seed % 4 < 3 ? 3 : 5;
+        var fleet = new Fleet(seed, target, false);
+        fleet.awaitReady(fleet.add(fleet.nodes.random.nextInt(2)));
+        for (int rollout = 0; rollout < 3; rollout++) {
+            fleet.nodes.network.oneWayNanos = fleet.nodes.random.nextInt(3) * 10L * SimulatedNodes.MILLI;
+            if (fleet.nodes.random.nextInt(3) == 0) {
+                replaceAllAtOnce(fleet);
+            } else {
+                replaceOneByOne(fleet);
+            }
+        }
+
+        List<String> running = fleet.running().stream().map(m -> m.name).toList();
+        fleet.within(70, () -> fleet.voters().size() == target && running.containsAll(fleet.voters()));
+        fleet.checkMessages();
+    }
+
+    private static void replaceAllAtOnce(Fleet fleet) {
+        List<SimulatedMember> blue = fleet.running();
+        List<SimulatedMember> green = addAndAwait(fleet, blue.size());
+        fleet.lag(green, fleet.nodes.random.nextInt(15), fleet.nodes.random.nextBoolean());
+        fleet.advance(fleet.nodes.random.nextInt(3));
+        fleet.closeWithinGracePeriod(blue);
+    }
+
+    private static void replaceOneByOne(Fleet fleet) {
+        List<SimulatedMember> old = new ArrayList<>(fleet.running());
+        while (!old.isEmpty()) {
+            List<SimulatedMember> successor = addAndAwait(fleet, 1);
+            if (fleet.nodes.random.nextInt(3) == 0) {
+                fleet.lag(successor, fleet.nodes.random.nextInt(12), fleet.nodes.random.nextBoolean());
+            }
+            SimulatedMember next = old.remove(fleet.nodes.random.nextInt(old.size()));
+            switch (fleet.nodes.random.nextInt(4)) {
+                case 0 -> fleet.closeWithinGracePeriod(List.of(next));
+                case 1 -> fleet.nodes.crash(next, true); // no connection breaks
+                default -> fleet.kill(next);
+            }
+        }
+    }
+
+    /** Killed instances count toward the limit of members for a minute, so new ones may have to wait. */
+    private static List<SimulatedMember> addAndAwait(Fleet fleet, int count) {
+        List<SimulatedMember> added = fleet.add(count);
+        fleet.within(90, () -> added.stream().allMatch(m -> fleet.status(m).ready()));
+        return added;
     }
 
     private static void injectFault(Fleet fleet, SimulatedMember member) {

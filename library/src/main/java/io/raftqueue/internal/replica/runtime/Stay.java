@@ -46,10 +46,11 @@ final class Stay {
 
     /** Blocks until no other member needs this one. An interrupt does not end the wait, and is kept. */
     void untilNotNeeded() {
-        raft.execute(core::beginDeparture, () -> {});
         if (core.status().view().cluster().voters().target() > 0) {
             awaitHandover();
         }
+        // Not earlier, or the handover would use up the time in which the others must answer.
+        raft.execute(core::beginDeparture, () -> {});
         if (core.allQueueStats().stream().allMatch(queue -> queue.deliveries().leased() == 0)) {
             return;
         }
@@ -64,8 +65,10 @@ final class Stay {
         }
     }
 
+    /** The handover has a time limit of its own. */
     private void awaitHandover() {
-        while (!isOver() && !ask(core::hasHandedOver)) {
+        raft.execute(core::announceClosing, () -> {});
+        while (!ask(core::hasHandedOver)) {
             pause();
         }
         raft.execute(this::warnIfStillVoting, () -> {});
