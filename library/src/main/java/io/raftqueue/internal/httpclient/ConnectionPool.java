@@ -8,6 +8,7 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -341,6 +342,22 @@ public final class ConnectionPool implements AutoCloseable {
     /** Returns how many addresses the host had when it was last resolved; at least 1. */
     public int addressCount() {
         return addresses.count();
+    }
+
+    /**
+     * The failures of a host's addresses, numbered from 1.
+     *
+     * @param oldest every address has had this failure or a later one; 0 if one has had none
+     */
+    public record Failures(int addresses, int latest, int oldest) {}
+
+    public Failures failures() {
+        return addresses.failures();
+    }
+
+    /** Returns the address of the calling thread's last request. */
+    public InetSocketAddress lastAddress() {
+        return Objects.requireNonNull(lastUsed.get());
     }
 
     void discard(ServerConnection connection) {

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ final class HostAddresses {
     private final Map<InetSocketAddress, Integer> lastFailure = new HashMap<>();
 
     private volatile int failures;
+    private volatile int unknownAt;
     private volatile int count = 1;
     private volatile @Nullable InetSocketAddress current;
 
@@ -52,14 +54,14 @@ final class HostAddresses {
         try {
             all = resolver.resolve(host, failures);
         } catch (UnknownHostException e) {
-            countFailure(); // the JVM also caches that a name is unknown
+            unknownAt = countFailure(); // the JVM also caches that a name is unknown
             throw e;
         }
         return select(host, all);
     }
 
     private synchronized InetSocketAddress select(HostPort host, List<InetSocketAddress> all) {
-        count = all.size();
+        count = Set.copyOf(all).size();
         resolvedAt = clock.nanoTime();
         refreshable = isFixed(host.host()) ? null : host;
         lastFailure.keySet().retainAll(all);
@@ -96,6 +98,11 @@ final class HostAddresses {
     @Nullable
     InetSocketAddress current() {
         return current;
+    }
+
+    synchronized ConnectionPool.Failures failures() {
+        int oldest = lastFailure.size() < count ? 0 : Collections.min(lastFailure.values());
+        return new ConnectionPool.Failures(count, failures, Math.max(oldest, unknownAt));
     }
 
     int count() {

@@ -25,7 +25,7 @@ final class ReplaceableCluster implements AutoCloseable {
     static final class Cluster {
         final ReplicatedNode node;
 
-        private final HttpAdapter http;
+        final HttpAdapter http;
 
         private Cluster() {
             UUID id = UUID.randomUUID();

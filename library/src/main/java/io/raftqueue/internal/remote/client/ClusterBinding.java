@@ -1,9 +1,13 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.httpclient.ConnectionPool.Failures;
 import io.raftqueue.internal.text.ClusterId;
+import java.net.InetSocketAddress;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The cluster that a client uses. The client binds to the first cluster that serves it, and servers of other clusters
- * reject its requests. It follows a new cluster, as after a restore, only when every address that has served it names
- * that cluster, so that one wrong address cannot move it. Thread-safe.
+ * reject its requests. It follows a new cluster, as after a restore, only when it has tried every address without finding
+ * its own, and every server that has served it names the new one, so that one wrong address cannot move it. A host name
+ * needs half of its IP addresses for that, because the others may be of an unused IP version. Thread-safe.
  */
 final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
@@ -36,13 +41,16 @@ final class ClusterBinding {
 
     private final Runnable onChange;
 
-    /** The addresses that have served this epoch. */
+    /** The servers that have served this epoch. */
     @GuardedBy("this")
     private final BitSet served = new BitSet();
 
-    /** The other cluster that an address named in its latest response. */
+    /** The other cluster that each IP address of a server has named since the client's own last responded. */
     @GuardedBy("this")
-    private final Map<Integer, UUID> named = new HashMap<>();
+    private final Map<Integer, Map<InetSocketAddress, UUID>> named = new HashMap<>();
+
+    @GuardedBy("this")
+    private List<Failures> atFirstRejection = List.of();
 
     private volatile Epoch epoch = new Epoch(1, null);
 
@@ -66,21 +74,33 @@ final class ClusterBinding {
             return false;
         }
         served.set(server);
-        named.remove(server);
+        named.clear();
         return true;
     }
 
-    /** Records that a server rejected a request because it is in this other cluster. */
-    synchronized void onRejected(int server, UUID other) {
+    /** Records a response that did not serve the client, but shows that this cluster still exists. */
+    synchronized void onResponse(@Nullable UUID cluster) {
+        if (cluster != null && cluster.equals(epoch.cluster)) {
+            named.clear();
+        }
+    }
+
+    /** Records that a server rejected a request because it is in this other cluster. Takes the failures of all servers. */
+    synchronized void onRejected(int server, InetSocketAddress address, UUID other, List<Failures> failures) {
         UUID own = epoch.cluster;
         if (own == null || own.equals(other)) {
             return;
         }
-        named.put(server, other);
-        BitSet unconfirmed = (BitSet) served.clone();
-        named.forEach(
-                (address, cluster) -> unconfirmed.set(address, unconfirmed.get(address) && !cluster.equals(other)));
-        if (unconfirmed.isEmpty()) {
+        atFirstRejection = named.isEmpty() ? failures : atFirstRejection;
+        named.computeIfAbsent(server, unused -> new HashMap<>()).put(address, other);
+        boolean replaced = true;
+        for (int i = 0; i < failures.size(); i++) {
+            Failures host = failures.get(i);
+            int naming = Collections.frequency(named.getOrDefault(i, Map.of()).values(), other);
+            boolean allTried = host.oldest() > atFirstRejection.get(i).latest();
+            replaced &= naming >= host.addresses() || (allTried && (!served.get(i) || 2 * naming >= host.addresses()));
+        }
+        if (replaced) {
             LOG.warn(
                     "the servers that were cluster {} are now cluster {}, which was probably restored or recreated;"
                             + " continuing with it. Messages that were received from the old cluster can no longer be"

@@ -217,7 +217,13 @@ final class Servers implements AutoCloseable {
         };
         UUID cluster = response.server().cluster();
         if (kind == AttemptFailure.Kind.WRONG_CLUSTER && cluster != null) {
-            binding.onRejected(index, cluster);
+            binding.onRejected(
+                    index,
+                    servers.get(index).connections.lastAddress(),
+                    cluster,
+                    servers.stream().map(each -> each.connections.failures()).toList());
+        } else {
+            binding.onResponse(cluster);
         }
         ErrorCause cause = retryable.cause();
         throw new AttemptFailure(kind, cause == null ? null : cause.code(), retryable.text(), unknown);
@@ -267,13 +273,14 @@ final class Servers implements AutoCloseable {
      */
     ServerReply send(Exchange exchange, ClientRequest request, BooleanSupplier wanted) {
         while (!closed && !exchange.isAborted() && wanted.getAsBoolean()) {
+            int epoch = binding.epoch().number();
             try {
                 return attempt(exchange, request);
             } catch (AttemptFailure e) {
                 if (e.kind == AttemptFailure.Kind.UNSUPPORTED) {
                     throw new UnsupportedOperationException(e.reason(), e);
                 }
-                exchange.backOff(backoffNanos(exchange.attempts));
+                exchange.backOff(binding.epoch().number() == epoch ? backoffNanos(exchange.attempts) : 0);
             }
         }
         throw new ClosedException("the response is no longer needed");

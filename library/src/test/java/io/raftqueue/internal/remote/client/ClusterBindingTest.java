@@ -9,12 +9,16 @@ import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.SendingCommand;
 import io.raftqueue.internal.command.StoreProgress;
+import io.raftqueue.internal.httpclient.ConnectionPool.Failures;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When a client follows a new cluster, and how it keeps the messages of the old one apart. */
 @Tag("deterministic")
@@ -27,22 +31,51 @@ class ClusterBindingTest {
 
     @Test
     void clientMovesOnlyWhenAllItsServersNameTheSameCluster() {
-        binding.onRejected(0, OTHER);
+        reject(0, OTHER);
         assertThat(binding.onServed(0, OWN)).isTrue();
         assertThat(binding.onServed(1, null)).isTrue();
         assertThat(binding.onServed(2, OTHER)).isFalse();
-        binding.onRejected(0, OTHER);
-        binding.onRejected(1, new UUID(0, 3));
+        reject(0, OTHER);
+        reject(1, new UUID(0, 3));
         binding.onServed(0, OWN);
-        binding.onRejected(1, OTHER);
+        reject(1, OTHER);
         assertThat(binding.epoch()).isEqualTo(new ClusterBinding.Epoch(1, OWN));
 
-        binding.onRejected(0, OTHER);
+        reject(0, OTHER);
         assertThat(binding.epoch()).isEqualTo(new ClusterBinding.Epoch(2, OTHER));
 
-        binding.onRejected(0, OTHER);
-        binding.onRejected(1, OTHER);
+        reject(0, OTHER);
+        reject(1, OTHER);
         assertThat(changes).as("after delayed rejections").hasValue(1);
+    }
+
+    private void reject(int server, UUID cluster) {
+        binding.onRejected(server, address(0), cluster, List.of(new Failures(1, 0, 0), new Failures(1, 0, 0)));
+    }
+
+    private static InetSocketAddress address(int number) {
+        return InetSocketAddress.createUnresolved("ip" + number, 3000);
+    }
+
+    /** One name, whose addresses are in the new cluster (N), down (-), or in the old cluster without a leader (o). */
+    @ParameterizedTest
+    @CsvSource({"N,1", "NNN,1", "N-,1", "NN-,1", "N--,0", "No,0", "NNo,0", "Nooo,0"})
+    void clientLeavesANameOnlyIfNoAddressHasItsClusterAndHalfHaveTheNewOne(String addresses, int moves) {
+        binding.onServed(0, OWN);
+        int count = addresses.length();
+        for (int failures = 0; failures < 4 * count; failures++) {
+            char state = addresses.charAt(failures % count);
+            if (state == 'N') {
+                binding.onRejected(
+                        0,
+                        address(failures % count),
+                        OTHER,
+                        List.of(new Failures(count, failures, Math.max(0, failures - count + 1))));
+            } else if (state == 'o') {
+                binding.onResponse(OWN);
+            }
+        }
+        assertThat(changes).hasValue(moves);
     }
 
     private static List<Command> settlements(long uid) {

@@ -123,7 +123,9 @@ class CommandRetriesTest extends ScriptedClientFixture {
         client.readBarrier(deadline);
         first.info = new ServerInfo(new UUID(0, 2), "", "", false);
         first.next(GetStats.class).reject(0, Kind.WRONG_CLUSTER);
-        assertThat(second.next(GetStats.class).envelope.cluster()).isEqualTo(first.info.cluster());
+        second.info = first.info;
+        second.next(GetStats.class).reject(0, Kind.WRONG_CLUSTER);
+        assertThat(first.next(GetStats.class).envelope.cluster()).isEqualTo(first.info.cluster());
         attempt.lose();
 
         assertFails(sent, OutcomeUnknownException.class);

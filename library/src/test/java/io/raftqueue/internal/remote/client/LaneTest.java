@@ -7,9 +7,11 @@ import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.ClientCommand;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.httpclient.ConnectionPool.Failures;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.Protocol;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -41,7 +43,7 @@ class LaneTest extends LaneFixture {
 
     private void replaceCluster() {
         servers.binding.onServed(0, new UUID(0, 1));
-        servers.binding.onRejected(0, new UUID(0, 2));
+        servers.binding.onRejected(0, new InetSocketAddress(0), new UUID(0, 2), List.of(new Failures(1, 0, 0)));
     }
 
     private void useOldestProtocol() {
