@@ -45,10 +45,12 @@ public final class RaftNodeBuilder {
     private static final int MAX_BATCH_BYTES = 64 << 20;
     private static final int MAX_PORT_ATTEMPTS = 5;
     private static final String DEFAULT_ID = "node01";
+    private static final Duration BOOTSTRAP_PROBE = Duration.ofSeconds(10);
 
     private @Nullable String id;
     private @Nullable Path directory;
     private @Nullable StartupMode startupMode;
+    private @Nullable Duration bootstrapAfter;
     private @Nullable Integer voters;
     private @Nullable String raftAddress;
     private @Nullable String bindAddress;
@@ -98,7 +100,12 @@ public final class RaftNodeBuilder {
         return begin(new Begin.Standalone(), "standalone()");
     }
 
-    /** Bootstraps a new cluster, which other nodes can join. */
+    /**
+     * Bootstraps a new cluster, which other nodes can join. Use it on one node only.
+     *
+     * <p>Since 0.8.0 it can be combined with {@link #join}. A node with an empty directory then probes all addresses of that
+     * host for 10 s. If it finds a cluster, even one without a leader, it joins and never bootstraps.
+     */
     public RaftNodeBuilder bootstrap() {
         return begin(new Begin.Bootstrap(), "bootstrap()");
     }
@@ -154,7 +161,15 @@ public final class RaftNodeBuilder {
     }
 
     private RaftNodeBuilder begin(Begin begin, String call) {
-        this.startupMode = SetterChecks.once("the startup mode", this.startupMode, new StartupMode(begin, call));
+        var mode = new StartupMode(begin, call);
+        Begin first = startupMode == null || bootstrapAfter != null ? null : startupMode.begin();
+        if ((first instanceof Begin.Bootstrap && begin instanceof Begin.Join)
+                || (first instanceof Begin.Join && begin instanceof Begin.Bootstrap)) {
+            bootstrapAfter = BOOTSTRAP_PROBE;
+            startupMode = begin instanceof Begin.Join ? mode : startupMode;
+        } else {
+            startupMode = SetterChecks.once("the startup mode", startupMode, mode);
+        }
         return this;
     }
 
@@ -430,7 +445,10 @@ public final class RaftNodeBuilder {
                 return MemberNode.start(
                         options,
                         new TransportChoice(transport, StackSource.inGroup(stack, group)),
-                        new Timing(clock, electionTimeout == null ? Timing.DEFAULT.electionTimeout() : electionTimeout),
+                        new Timing(
+                                clock,
+                                electionTimeout == null ? Timing.DEFAULT.electionTimeout() : electionTimeout,
+                                bootstrapAfter),
                         maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes),
                         voters == null ? 0 : voters);
             } catch (UncheckedIOException e) {

@@ -65,6 +65,16 @@ class RaftNodeBuilderTest {
     }
 
     @Test
+    void bootstrapAndJoinCombineOnceInEitherOrder() {
+        for (var both :
+                List.of(builder().bootstrap().join("a:1"), builder().join("a:1").bootstrap())) {
+            assertThat(both.id("b").raftAddress("b:1").options().begin()).isEqualTo(new NodeOptions.Begin.Join("a:1"));
+            assertThatThrownBy(both::bootstrap).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(() -> both.join("c:1")).isInstanceOf(IllegalStateException.class);
+        }
+    }
+
+    @Test
     void emptyDirectoryRequiresBootstrapMode() {
         assertThatThrownBy(() -> builder().start())
                 .isInstanceOf(IllegalStateException.class)

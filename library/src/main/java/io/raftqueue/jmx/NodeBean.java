@@ -138,17 +138,18 @@ record NodeBean(InternalNode node) implements NodeMXBean {
 
     @Override
     public String getAlerts() {
-        List<Shortage> shortages = node.load().shortages();
-        String details =
-                shortages.stream().map(shortage -> shortage.description() + ".").collect(Collectors.joining(" "));
-        if (shortages.size() < 2) {
-            return details;
+        List<String> labels = new ArrayList<>();
+        var details = new StringJoiner(" ");
+        for (Shortage shortage : node.load().shortages()) {
+            labels.add(shortage.label());
+            details.add(shortage.description() + ".");
+        }
+        for (VoterStatus.Problem problem : node.voterStatus().problems()) {
+            labels.add(problem.kind());
+            details.add(problem.toString());
         }
         // JConsole cuts the text at the width of its cell, so all alerts are named first.
-        return shortages.stream()
-                        .map(Shortage::label)
-                        .collect(Collectors.joining(", ", shortages.size() + " alerts: ", ". "))
-                + details;
+        return (labels.size() < 2 ? "" : labels.size() + " alerts: " + String.join(", ", labels) + ". ") + details;
     }
 
     @Override

@@ -39,6 +39,8 @@ final class JoinTask implements Runnable {
     private static final long INITIAL_BACKOFF_MILLIS = 100;
     private static final long MAX_BACKOFF_MILLIS = 2_000;
     private static final long FIRST_LOG_SECONDS = 3;
+    private static final long WATCH_ROUND_MILLIS = 10_000;
+    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(3);
 
     private final Settings settings;
     private final HostPort peer;
@@ -132,8 +134,16 @@ final class JoinTask implements Runnable {
                     return "it is not in a cluster yet";
                 }
             }
-            if (settings.voters() > 0 && !isOtherMember(client.header(peer, "/readyz", "Raft-Address"))) {
-                return "it is this node, or not in a cluster yet"; // it would hold the request until its deadline
+            if (settings.voters() > 0) {
+                Optional<String> member = otherMember(client);
+                if (member.isEmpty()) {
+                    return "it is this node, or not in a cluster yet"; // it would hold the request until its deadline
+                }
+                // POST /join reports a rejection, but needs a leader, whose election may need this node.
+                if (node.status().clusterId() != null
+                        && client.get(peer, "/readyz").status() != 200) {
+                    return requestJoinOverRaft(member.get());
+                }
             }
             checkSameTransport();
             response = client.post(peer, "/join", settings.joinBody());
@@ -165,9 +175,31 @@ final class JoinTask implements Runnable {
         };
     }
 
-    private boolean isOtherMember(Optional<String> raftAddress) {
-        return raftAddress.isPresent()
-                && !raftAddress.get().equals(settings.raft().toString());
+    private Optional<String> otherMember(NodeClient through) throws IOException, InterruptedException {
+        return through.header(peer, "/readyz", "Raft-Address")
+                .filter(address -> !address.equals(settings.raft().toString()));
+    }
+
+    /** Keeps introducing the node to those at -paddr, one address at a time, so that it notices a second cluster there. */
+    void watch() {
+        var anonymous = new NodeClient(
+                WATCH_TIMEOUT,
+                new ClientCredentials(settings.protection().login().ca(), null));
+        try {
+            while (settings.voters() > 0 || node.status().members().stream().allMatch(MemberStatus::self)) {
+                int addresses = 1;
+                try {
+                    addresses = peer.resolveAll(0).size();
+                    otherMember(anonymous).ifPresent(((MemberNode) node)::requestJoin);
+                } catch (IOException | IllegalArgumentException e) {
+                    LOG.debug("{} named no member", peer, e);
+                }
+                anonymous.failOver(peer);
+                Thread.sleep(WATCH_ROUND_MILLIS / addresses);
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Fails early, and also on a user's JGroups stack, where a node on the other transport only seems unreachable. */

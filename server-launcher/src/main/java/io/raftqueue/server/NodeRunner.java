@@ -32,6 +32,7 @@ final class NodeRunner implements NodeListener {
     });
     private volatile @Nullable RunningNode server;
     private volatile @Nullable Thread joining;
+    private volatile boolean joinEnded;
 
     NodeRunner(Settings settings) {
         this.settings = settings;
@@ -109,7 +110,15 @@ final class NodeRunner implements NodeListener {
 
     private void startJoin(RunningNode started, HostPort peer) {
         var join = new JoinTask(settings, peer, started.node(), started.startedAsVoter(), this::exitWithError);
-        var thread = new Thread(join, "join");
+        var thread = new Thread(
+                () -> {
+                    join.run();
+                    joinEnded = true;
+                    if (!exitCode.isDone()) {
+                        join.watch();
+                    }
+                },
+                "join");
         thread.setDaemon(true);
         joining = thread;
         thread.start();
@@ -117,8 +126,7 @@ final class NodeRunner implements NodeListener {
 
     /** Also true before the join thread starts, which can take a second on a slow machine. */
     private boolean isJoining() {
-        Thread join = joining;
-        return settings.httpJoin() != null && (join == null || join.getState() != Thread.State.TERMINATED);
+        return settings.httpJoin() != null && !joinEnded;
     }
 
     @Override

@@ -5,9 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Role;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.simulation.FreePorts;
@@ -134,6 +137,60 @@ class JoinThroughTest {
             assertThat(voters(nodes.get(0))).isEqualTo(3);
         } finally {
             nodes.forEach(RaftNode::close);
+        }
+    }
+
+    private RaftNodeBuilder builder(String id, String raftAddress) {
+        return RaftNode.builder().id(id).directory(directory.resolve(id)).raftAddress(raftAddress);
+    }
+
+    private static JoinTask afterRestart(RaftNode node, String raftAddress, HttpAdapter peer, String... more) {
+        var flags = new Flags();
+        var arguments = new ArrayList<>(List.of("-id=b", "-raddr=" + raftAddress, "-paddr=" + peer.address()));
+        arguments.addAll(List.of(more));
+        new CommandLine(flags).parseArgs(arguments.toArray(String[]::new));
+        Settings settings = Settings.of(flags, Map.of());
+        return new JoinTask(settings, settings.httpJoin(), node, true, Assertions::fail);
+    }
+
+    @Test
+    @Tag("slow")
+    void votersThatHaveAllMovedFindEachOther() throws Exception {
+        List<String> raft =
+                Stream.generate(() -> "localhost:" + FreePorts.one()).limit(4).toList();
+        try (RaftNode a = builder("a", raft.get(0)).bootstrap().start();
+                RaftNode b = builder("b", raft.get(1)).join(raft.get(0)).start()) {
+            await().atMost(TIMEOUT).until(() -> voters(a) == 2 && voters(b) == 2);
+        }
+        try (RaftNode a = builder("a", raft.get(2)).voters(3).awaitJoin().start();
+                RaftNode b = builder("b", raft.get(3)).voters(3).awaitJoin().start();
+                HttpAdapter http = HttpAdapter.builder(a).address("localhost:0").start()) {
+            afterRestart(b, raft.get(3), http, "-voters=3").run();
+            b.awaitReady(TIMEOUT);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aServerThatRanAloneNoticesTheClusterAtItsPeerAddress() throws Exception {
+        String raft = "localhost:" + FreePorts.one();
+        try (RaftNode a = RaftNode.temporary();
+                RaftNode b = builder("b", raft).bootstrap().start();
+                HttpAdapter http = HttpAdapter.builder(a).address("localhost:0").start()) {
+            b.awaitReady(TIMEOUT);
+            var watch = new Thread(afterRestart(b, raft, http)::watch);
+            watch.start();
+            try {
+                await().atMost(TIMEOUT.multipliedBy(2))
+                        .untilAsserted(() -> assertThat(List.of(a, b))
+                                .flatMap(node ->
+                                        InternalNode.of(node).voterStatus().problems())
+                                .map(VoterStatus.Problem::kind)
+                                .containsExactly("two-clusters", "two-clusters"));
+            } finally {
+                watch.interrupt();
+                watch.join();
+            }
         }
     }
 

@@ -11,6 +11,7 @@ import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import io.raftqueue.spring.internal.outbox.JdbcOutbox;
 import io.raftqueue.spring.internal.support.Futures;
@@ -88,6 +89,11 @@ final class QueueHealth {
                     "listenersOnTopics",
                     "the listeners of the topics " + topics
                             + " get no new messages: give each a queue of its own, and name the topic in its attribute topic");
+        }
+        List<VoterStatus.Problem> problems =
+                internal == null ? List.of() : internal.voterStatus().problems();
+        if (!problems.isEmpty()) { // the status stays, because the instance serves, and a restart would not help
+            details.put("membership", problems.stream().map(Object::toString).toList());
         }
         return new Report(status, details);
     }

@@ -31,6 +31,7 @@ record StartupMode(RaftQueueProperties properties, AddedProperties added) {
             node.members(properties.members().toArray(String[]::new));
         } else if (added.bootstrap()) {
             node.bootstrap();
+            added.join().ifPresent(node::join);
         } else {
             added.join().ifPresentOrElse(node::join, node::standalone);
         }
@@ -38,11 +39,11 @@ record StartupMode(RaftQueueProperties properties, AddedProperties added) {
 
     private void check() {
         List<String> selected = selected();
-        if (selected.size() > 1) {
+        if (selected.size() > 1 && !properties.members().isEmpty()) {
             throw new SetupException(
                     String.join(" and ", selected) + " cannot be combined.",
                     "Use raftqueue.members if some instances keep their names. Otherwise use raftqueue.join, and start one"
-                            + " separate instance once with raftqueue.bootstrap=true and an empty raftqueue.join.");
+                            + " separate instance once with raftqueue.bootstrap=true as well.");
         }
         if (selected.isEmpty()) {
             if (added.voters().isPresent()) {

@@ -443,7 +443,7 @@ class ModesTest {
             voters=4 join=localhost:1 directory=target/unused                 | raftqueue.voters is 4: use 3, 5 or 7
             voters=3 members=a=localhost:1 directory=target/unused id=a       | but raftqueue.members lists 1
             join=localhost:1 directory=target/unused id=a                     | raftqueue.raft-address is not set
-            join=localhost:1 bootstrap=true directory=target/unused           | cannot be combined
+            members=a=localhost:1 bootstrap=true directory=target/unused      | cannot be combined
             join=localhost:1                                                  | raftqueue.join is set, but the node has no
             servers=localhost:1 join=localhost:1                              | raftqueue.join makes it a node
             servers=https://localhost:1 ssl-bundle=absent                     | no such bundle

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.ErrorCode;
-import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.backend.LimitedWarnings;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
@@ -79,7 +78,7 @@ public final class ClusterIdentity {
     /** Records that this node has bootstrapped a cluster. Durable when this returns. */
     void onBootstrapped(UUID clusterId) {
         self.adoptCluster().accept(clusterId);
-        bootstrappedAlone = self.begin() instanceof Begin.Bootstrap;
+        bootstrappedAlone = self.mayBootstrapAlone();
         restartListening();
     }
 
@@ -140,7 +139,7 @@ public final class ClusterIdentity {
         beginGeneration();
         List<Entry> internal = log.internalEntries(log.firstIndex(), log.lastIndex());
         startedEmpty = log.snapshotIndex() == 0 && internal.size() == log.lastIndex();
-        bootstrappedAlone = startedEmpty && !internal.isEmpty() && self.begin() instanceof Begin.Bootstrap;
+        bootstrappedAlone = startedEmpty && !internal.isEmpty() && self.mayBootstrapAlone();
         tickedAt = now;
         wasMember = snapshot != null && snapshot.member(self.incarnation()) != null;
         for (Entry entry : internal) {

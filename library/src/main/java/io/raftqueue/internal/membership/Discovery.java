@@ -10,6 +10,7 @@ import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.text.ClusterId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -42,6 +43,8 @@ final class Discovery {
     /** Bootstrapping needs responses newer than this. A cluster without a leader is reported after this time. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long NON_MEMBER_PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private record Contact(UUID incarnation, HelloResponse response, long at) {}
 
     private final LocalNode self;
@@ -57,6 +60,8 @@ final class Discovery {
     private final boolean listed;
 
     private final Map<String, Contact> contacts = new TreeMap<>();
+    /** The incarnation that last responded at each probed address. */
+    private final Map<String, UUID> responders = Peers.mostRecent();
     /** Descriptions of unexpected nodes, by address. */
     private final Map<String, JoinProblem> unexpectedNodes = new TreeMap<>();
 
@@ -66,15 +71,21 @@ final class Discovery {
     /** The Raft address of the member through which this node joins; null if none was given. */
     private @Nullable String joinAddress;
 
-    /** With {@code voters}, the addresses of the host through which this node joins, as of the last attempt. */
+    /** The addresses of the host through which this node joins, as of the last {@link #resolve}. */
     private List<String> resolved = List.of();
 
     /** Whether this attempt has asked one of {@link #resolved} to add this node. All of them would ask the same leader. */
     private boolean requested;
 
+    /** A cluster of which this node has heard while it had none. It forbids bootstrapping, even if it goes silent. */
+    private @Nullable UUID found;
+    /** The sum of the backoffs, which unlike the clock does not grow while this node is stalled. */
+    private long searchedNanos;
+
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private long triedAt;
     private boolean tried;
+    private @Nullable Long nonMembersProbedAt;
     /** When discovery started. */
     private long since;
     /** When this node last knew a leader, or started. */
@@ -107,26 +118,53 @@ final class Discovery {
         leaderSeenAt = leaderless && tried ? leaderSeenAt : now;
         if (cluster.isSettled(now) && !leaderless) {
             unexpectedNodes.clear();
+            probeNonMembers(now);
             return;
         }
         if (tried && now - triedAt < backoffNanos) {
             tryStaticBootstrap(now);
             return;
         }
+        searchedNanos += tried ? backoffNanos : 0;
         backoffNanos = tried ? Math.min(MAX_BACKOFF_NANOS, backoffNanos * 2) : INITIAL_BACKOFF_NANOS;
         since = tried ? since : now;
         tried = true;
         triedAt = now;
-        if (self.voters() > 0 && self.begin() instanceof Begin.Join join) {
-            resolved = peers.resolve(join.raftAddress());
-            requested = false;
-        }
+        resolve();
         if (leaderless) {
             probeMembers();
         }
         if (!cluster.isSettled(now)) {
             bootstrapOrJoin(now);
         }
+    }
+
+    private void resolve() {
+        if ((self.voters() > 0 || self.mayBootstrapAlone()) && self.begin() instanceof Begin.Join join) {
+            resolved = peers.resolve(join.raftAddress());
+            requested = false;
+        }
+    }
+
+    /** Reveals a second cluster among the instances to both sides, see {@link MembershipProblems}. */
+    private void probeNonMembers(long now) {
+        Configuration configuration = consensus.configuration();
+        boolean due = nonMembersProbedAt == null || now - nonMembersProbedAt >= NON_MEMBER_PROBE_NANOS;
+        if (due && self.voters() > 0 && configuration != null) {
+            nonMembersProbedAt = now;
+            resolve();
+            Set<String> addresses = new TreeSet<>(resolved.isEmpty() ? others.keySet() : resolved);
+            // With TLS, a connection to another address of a member would replace the one that is in use.
+            responders.keySet().retainAll(addresses);
+            responders.values().removeIf(responder -> configuration.member(responder) == null);
+            addresses.removeAll(responders.keySet());
+            configuration.members().forEach(member -> addresses.remove(member.raftAddress()));
+            addresses.forEach(this::sendHello);
+        }
+    }
+
+    void onClusterFound(UUID clusterId) {
+        found = clusterId;
     }
 
     private boolean isMemberWithoutLeader() {
@@ -158,7 +196,10 @@ final class Discovery {
     private void bootstrapOrJoin(long now) {
         Begin begin = self.begin();
         contacts.values().removeIf(h -> now - h.at() >= TIMEOUT_NANOS); // it may have another disk by now
-        if (begin instanceof Begin.Standalone || begin instanceof Begin.Bootstrap) {
+        Duration search = found == null && cluster.id() == null ? self.bootstrapAfter() : null;
+        if (begin instanceof Begin.Standalone
+                || begin instanceof Begin.Bootstrap
+                || (search != null && searchedNanos >= search.toNanos())) {
             if (cluster.id() == null) {
                 bootstrap.accept(new Configuration(uuids.get(), List.of(self.asVoter())), now);
             }
@@ -179,9 +220,8 @@ final class Discovery {
         if (!cluster.isSettled(now) || cluster.leaving()) {
             joinAddress = raftAddress;
             requestJoin(raftAddress);
-        } else if (self.voters() > 0 && isMemberWithoutLeader()) {
-            sendHello(raftAddress); // the response names the leader, which may have removed this node
         }
+        sendHello(raftAddress); // the response names its cluster, and the leader, which may have removed this node
     }
 
     /** Returns the addresses through which this node tries to get into a cluster. */
@@ -199,6 +239,7 @@ final class Discovery {
 
     /** Handles another node's name and cluster. */
     void onHelloResponse(UUID incarnation, HelloResponse response, long now) {
+        responders.put(response.probedAddress(), incarnation);
         if (isMemberWithoutLeader()) {
             checkMemberIdentity(incarnation, response, now);
         }
@@ -306,12 +347,22 @@ final class Discovery {
     /** Describes the nodes that this one is waiting for to get into a cluster; null if none is known. */
     @Nullable
     String describeAwaited() {
+        if (found != null
+                && joinAddress != null
+                && cluster.id() == null
+                && (self.voters() > 0 || !resolved.isEmpty())) {
+            return "the leader of cluster " + ClusterId.shortId(found) + " to add this node through " + joinAddress
+                    + "; if it has no leader, start its voters, each with its own directory; if a majority of the"
+                    + " directories is lost, stop all nodes and run \"queue recover\" on a surviving one";
+        }
         if (!resolved.isEmpty() && cluster.id() == null) {
             return "a member at " + joinAddress + " to add this node; tried "
                     + resolved.stream()
                             .map(address -> address + problemSuffix(address))
                             .collect(Collectors.joining(", "))
-                    + "; if the cluster is new, start one separate instance that bootstraps it";
+                    + (self.mayBootstrapAlone()
+                            ? "; this node bootstraps a cluster if it finds none"
+                            : "; if the cluster is new, start one separate instance that bootstraps it");
         }
         if (joinAddress != null && cluster.id() == null) {
             return "a member at " + joinAddress + problemSuffix(joinAddress)

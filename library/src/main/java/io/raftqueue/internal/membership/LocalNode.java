@@ -3,6 +3,7 @@ package io.raftqueue.internal.membership;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.NodeIdentity;
+import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param raftAddress where the other members reach it
  * @param httpAddress where clients reach it; empty if it does not serve HTTP
  * @param begin how a node with an empty directory gets into a cluster
+ * @param bootstrapAfter how long a joining node looks for a cluster before it bootstraps one; null if it never does
  * @param adoptCluster persists the id of the cluster that the node has entered
  * @param formerAddresses see {@link MembersList#formerAddresses}
  * @param loopbackProblem why other machines cannot connect to it, with the remedy; null if nothing suggests that
@@ -27,6 +29,7 @@ public record LocalNode(
         String raftAddress,
         String httpAddress,
         Begin begin,
+        @Nullable Duration bootstrapAfter,
         Consumer<UUID> adoptCluster,
         Set<String> formerAddresses,
         @Nullable String loopbackProblem,
@@ -48,6 +51,10 @@ public record LocalNode(
     /** Returns what to append to a report that other members do not respond; usually nothing. */
     public String loopbackAdvice() {
         return loopbackProblem == null ? "" : "; " + loopbackProblem;
+    }
+
+    boolean mayBootstrapAlone() {
+        return begin instanceof Begin.Bootstrap || bootstrapAfter != null;
     }
 
     Member asVoter() {

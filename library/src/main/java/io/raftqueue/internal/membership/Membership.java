@@ -107,6 +107,7 @@ public final class Membership {
     private final Rejections rejections;
     private final Departure departure;
     private final Voters voters;
+    private final MembershipProblems problems;
 
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
@@ -153,6 +154,7 @@ public final class Membership {
         this.reachability = new Reachability(consensus, health, peers);
         this.filter = new MessageFilter(self, cluster, peers);
         this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::bootstrap);
+        this.problems = new MembershipProblems(self);
         this.transports = new TransportConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
@@ -235,6 +237,11 @@ public final class Membership {
         return voters;
     }
 
+    public VoterStatus status(long now) {
+        VoterStatus status = voters.status(now);
+        return new VoterStatus(status.target(), status.members(), status.changes(), problems.current());
+    }
+
     public MemberDamage damage() {
         return damage;
     }
@@ -266,6 +273,7 @@ public final class Membership {
         cluster.tick(now);
         cluster.formerPeers().forEach(member -> sendHello(member.raftAddress(), now));
         reachability.tick(now);
+        problems.tick(consensus.configuration(), now);
         discovery.tick(now);
         listedJoins.tick(now);
         requests.tick(now);
@@ -307,6 +315,11 @@ public final class Membership {
         }
         peers.recordAddress(e.sender(), e.senderAddress());
         levels.onMessage(e.sender(), e.senderAddress());
+        if (e.clusterId() != null && cluster.id() == null) {
+            discovery.onClusterFound(e.clusterId());
+        } else if (e.clusterId() != null && !e.clusterId().equals(cluster.id())) {
+            problems.onOtherCluster(e, now);
+        }
         PeerMessage message = e.message();
         if (message instanceof Hello hello) {
             // A member may be probing for the level, or a leader may be about to add this node.

@@ -10,6 +10,7 @@
  * <li>{@code MessageFilter}: which senders are accepted; {@code Rejections}: explains to the others why they are
  *     ignored.
  * <li>{@code Discovery}: how a new node bootstraps or finds a cluster.
+ * <li>{@code MembershipProblems}: warnings of a second cluster, and of too few voters.
  * <li>{@code MembershipRequests}: forwards joins and removals to the leader; {@code MembershipChanges}: how the leader
  *     carries them out, one server at a time; {@code CatchUp}: when a learner may vote.
  * <li>With the {@code voters} option, {@code VoterPolicy}: who should vote; {@code VoterChanges}: how the leader applies

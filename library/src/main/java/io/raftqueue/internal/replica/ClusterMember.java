@@ -105,8 +105,8 @@ public interface ClusterMember {
     }
 
     /**
-     * Sends one join request to the member at this Raft address. {@link #status} reports the outcome. Does nothing
-     * while this node is a voter or is in contact with a leader.
+     * Sends one join request to the member at this Raft address. {@link #status} reports the outcome. A node that
+     * is a voter or is in contact with a leader only probes that address.
      */
     void requestJoin(String raftAddress);
 

@@ -69,7 +69,7 @@ final class CoreStatusSource implements StatusSource {
                         cluster.awaitsOlderCluster(),
                         cluster.leaving(),
                         cluster.removed(),
-                        core.membership.voters().status(now),
+                        core.membership.status(now),
                         core.membership.voters().mayStandBy()),
                 new ReplicaView.Disks(
                         health.storageFull(consensus.configuration(), consensus.leader(), now),
@@ -107,7 +107,7 @@ final class CoreStatusSource implements StatusSource {
             Role role = m.incarnation().equals(leader) ? Role.LEADER : m.voter() ? Role.FOLLOWER : Role.LEARNER;
             members.add(new MemberStatus(
                     m.id(),
-                    m.raftAddress(),
+                    isSelf ? core.env.self().raftAddress() : m.raftAddress(), // recording a move needs a leader
                     m.httpAddress(),
                     isSelf ? ReplicaCore.role(core.consensus.role()) : role,
                     m.voter(),

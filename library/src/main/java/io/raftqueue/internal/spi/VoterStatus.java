@@ -11,9 +11,21 @@ import org.jspecify.annotations.Nullable;
  * @param members in the order of {@link io.raftqueue.NodeStatus#members()}
  * @param changes the latest automatic changes that this node has learned of since its start, oldest first
  */
-public record VoterStatus(int target, List<Member> members, List<Change> changes) {
+public record VoterStatus(int target, List<Member> members, List<Change> changes, List<Problem> problems) {
     /** The status of a node that is in no cluster, or that does not expose who votes. */
     public static final VoterStatus NONE = new VoterStatus(0, List.of(), List.of());
+
+    public VoterStatus(int target, List<Member> members, List<Change> changes) {
+        this(target, members, changes, List.of());
+    }
+
+    /** A lasting difference between the cluster and this node's settings. It does not affect readiness. */
+    public record Problem(String kind, String description, String remedy) {
+        @Override
+        public String toString() {
+            return description + ". " + remedy;
+        }
+    }
 
     /** What a member does for its cluster. */
     public enum Duty {

@@ -20,6 +20,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.wire.ByteSource;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +57,8 @@ public final class IsolatedCore {
     /** The value of that option; 0 for none. */
     int voters;
 
+    Duration bootstrapAfter;
+
     /** What any host name resolves to. */
     List<String> resolved = List.of();
 
@@ -85,6 +88,7 @@ public final class IsolatedCore {
                         "app2:3001",
                         "",
                         begin,
+                        bootstrapAfter,
                         directory::adoptCluster,
                         Set.of(),
                         null,

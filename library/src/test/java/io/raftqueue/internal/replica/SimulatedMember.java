@@ -247,6 +247,7 @@ final class SimulatedMember extends NoOpEvents {
                         address,
                         "",
                         LeaderSearch.begin(begin, directory.rejoinMarker()),
+                        null,
                         directory::adoptCluster,
                         formerAddresses(),
                         null,

@@ -33,12 +33,14 @@ class UnlistedDiscoveryTest {
     private void respond(ReplicaCore core, int number, String probed, UUID cluster, String leader) {
         String id = "node0" + number;
         String address = "app" + number + ":3001";
-        node.receiveFrom(
-                core,
+        core.receive(new PeerMessage.Envelope(
+                cluster,
                 new UUID(0, number),
                 id,
                 address,
-                new HelloResponse(id, address, "", cluster, false, leader, leader.isEmpty() ? "" : address, probed));
+                IsolatedCore.SELF,
+                new HelloResponse(id, address, "", cluster, false, leader, leader.isEmpty() ? "" : address, probed)));
+        node.endOfBatch(core);
     }
 
     /** Its name sorts first, which would make a listed node bootstrap the cluster. */

@@ -168,6 +168,7 @@ final class ReplicaStack {
                             raftAddress,
                             options.httpAddress(),
                             LeaderSearch.begin(options.begin(), directory.rejoinMarker()),
+                            directory.rejoinMarker() == null ? timing.bootstrapAfter() : null,
                             directory::adoptCluster,
                             StartupAddresses.checkList(
                                     directory, StoredConfiguration.newest(log), options.begin(), raftAddress, voters),
