@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 /**
  * Upgrades the nodes of a released jar to this build one at a time, while clients of every node send, take and
- * long-poll.
+ * long-poll. Where the formats allow it, it then rolls them back in the same way.
  */
 @Tag("compatibility")
 class RollingUpgradeIT {
@@ -39,6 +39,37 @@ class RollingUpgradeIT {
         var cluster = new ThreeNodeCluster(processes);
         upgrade(processes, cluster, release, Releases.since("2b8e069f").contains(release));
         assertNoWarnings(cluster);
+        if (Releases.since("dbcc26be").contains(release)) {
+            rollBack(cluster, release);
+        }
+    }
+
+    /** Returns an upgraded cluster to a release with the same formats. Messages wait in this build's snapshots and log meanwhile. */
+    private void rollBack(ThreeNodeCluster cluster, String release) throws Exception {
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, 2));
+        List<String> backlog = new ArrayList<>();
+        for (int node = 0; node < 3; node++) {
+            backlog.add(sendToBacklog(cluster.node(node), "in snapshot " + node));
+            assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+            backlog.add(sendToBacklog(cluster.node(node), "after snapshot " + node));
+            clients.awaitServed(node, 100, release);
+            assertThat(cluster.node(node).terminate()).isZero();
+            clients.onNodeStopped(node);
+            cluster.start(node, ReleasedJars.of(release));
+            cluster.awaitFormed();
+        }
+        for (int node = 0; node < 3; node++) {
+            clients.awaitServed(node, 100, release);
+            assertThat(cluster.node(node).get("/queues/backlog/messages").json().findValuesAsText("payload"))
+                    .isEqualTo(backlog);
+        }
+
+        assertThat(clients.drainAndCheck(0)).isEmpty();
+    }
+
+    private static String sendToBacklog(NodeProcess node, String payload) throws Exception {
+        assertThat(node.post("/queues/backlog/messages", payload).status()).isEqualTo(201);
+        return payload;
     }
 
     @ParameterizedTest
