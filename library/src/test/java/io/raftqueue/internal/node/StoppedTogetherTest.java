@@ -38,6 +38,7 @@ class StoppedTogetherTest {
         cluster.awaitContact();
         busy = cluster.node(cluster.follower());
         idle = cluster.nodes().stream().filter(node -> node != busy).toList();
+        busy.queue("reports", String.class).send("not leased"); // one queue with a lease must suffice
         RaftQueue<String> mails = busy.queue("mails", String.class);
         mails.send("welcome");
         var started = new CountDownLatch(1);
@@ -53,6 +54,7 @@ class StoppedTogetherTest {
 
     @AfterEach
     void stop() {
+        ((ReplicatedNode) busy).crash(); // without a majority, its unlimited drain would never end
         mayFinish.countDown();
         cluster.close();
     }
@@ -95,6 +97,5 @@ class StoppedTogetherTest {
         idle.get(1).close();
 
         assertThat(worker.running()).isEqualTo(1);
-        ((ReplicatedNode) busy).crash();
     }
 }

@@ -159,6 +159,24 @@ class RejoinScenariosTest {
     }
 
     @Test
+    void damagedLogStaysUntilTheReplacementIsCommitted() {
+        startCluster(3);
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember third = scenario.followers().get(1);
+        damage(victim, StartupDamage.MISSING_VOTE);
+        scenario.network = (to, message) -> to != third || leader.core.consensus.configurationCommitted();
+        scenario.nodes.start(victim);
+        scenario.within(30, () -> victim.up && victim.core.consensus.member(victim.incarnation()) != null);
+        scenario.advance(1);
+
+        assertThat(leader.core.consensus.configurationCommitted()).isFalse();
+        assertThat(victim.disk.list()).contains("rejoin", "damaged-log-000000000001.seg");
+
+        scenario.network = (to, message) -> true;
+        assertRejoins(victim);
+    }
+
+    @Test
     void damagedLogStaysUntilTheMemberHasANewCopy() {
         startCluster(3);
         damage(victim, StartupDamage.SNAPSHOT_OR_FIRST_SEGMENT);
