@@ -61,8 +61,7 @@ final class DeclaredSettings implements Declaration {
         boolean replaces = !before.isEmpty() && queue.node().queueStats(queue.name()) != null;
         if (replaces) {
             replaced.putAll(before); // first, because a change that times out may have been applied
-            // A default counts as undeclared, or every queue's first property would create a queue for notes.
-            before.forEach((name, former) -> handover(name).beforeReplacing(former, !isDefault(name, former)));
+            before.forEach((name, former) -> handover(name).beforeReplacing(former));
         }
         handoversExcept(before.keySet()).forEach(DeclaredValue::join);
         change(values);

@@ -57,7 +57,7 @@ final class DeclaredSubscription implements Declaration {
         }
         Subscription next = ready || before == null ? wanted : widened(before, wanted, stage);
         if (before != null && !before.equals(next)) {
-            handover.beforeReplacing(text(before), true);
+            handover.beforeReplacing(text(before));
         } else if (wanted.equals(before)) {
             handover.join();
         }

@@ -82,21 +82,15 @@ final class DeclaredValue {
         return claimed;
     }
 
-    /**
-     * Removes what concerns a value that this instance is about to replace, because a note must not outlive its value.
-     *
-     * @param mayBeDeclared whether another version of the application may want that value back
-     */
-    void beforeReplacing(String former, boolean mayBeDeclared) {
-        contested = contested || mayBeDeclared;
+    /** Removes what concerns a value that this instance is about to replace, because a note must not outlive its value. */
+    void beforeReplacing(String former) {
+        contested = true;
         withoutFailing(() -> {
             notes.take(note(former));
             notes.take(noteForSiblings(former, value));
             notes.take(noteForSiblings(value, former));
             notes.take(note(value));
-            if (mayBeDeclared) {
-                markReplacement(former);
-            }
+            markReplacement(former);
         });
     }
 

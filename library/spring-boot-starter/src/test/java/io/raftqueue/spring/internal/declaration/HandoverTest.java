@@ -13,6 +13,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.testing.TestClock;
@@ -122,6 +123,19 @@ class HandoverTest {
             compareAcrossTheClaimTime();
         }
         awaitApplied(BLUE);
+    }
+
+    @Test
+    void aDeclaredDefaultReturnsWhenTheCanaryStops() {
+        var stable = new Version(BLUE.filter, QueueSetting.named("lease").defaultText());
+        var canary = new Version(BLUE.filter, GREEN.lease);
+        start(stable);
+        QueueConfigurer instance = start(canary);
+        assertApplied(canary);
+
+        stop(instance);
+
+        awaitApplied(stable);
     }
 
     @Test
