@@ -37,5 +37,6 @@ ENV RAFTQUEUE_DIR=/data \
 EXPOSE 3000 3001
 
 # The process is PID 1 and receives SIGTERM directly, so docker stop lets it transfer leadership (10 s is enough).
+# With RAFTQUEUE_VOTERS, a node may need 25 s to hand over its vote: add --stop-timeout 30 to docker run.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["java", "@/opt/jit.options", "-XX:SharedArchiveFile=/opt/queue.jsa", "-Xlog:cds*=off", "-XX:MaxRAMPercentage=50", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/queue.jar"]

@@ -17,8 +17,8 @@ x-image: &image
 x-node: &node
   <<: *image
   restart: unless-stopped
-  # A node transfers leadership and exits within 10 s.
-  stop_grace_period: 15s
+  # A node transfers leadership and exits within 10 s, or 25 s if it hands over its vote (RAFTQUEUE_VOTERS).
+  stop_grace_period: 30s
   # The heap gets half of the memory: see the Dockerfile.
   mem_limit: 1g
 

@@ -126,7 +126,8 @@ spec:
       # Otherwise Kubernetes adds variables such as RAFTQUEUE_PORT, which look like flags.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30
+      # Covers preStop, and the 25 s of a node that hands over its vote (RAFTQUEUE_VOTERS).
+      terminationGracePeriodSeconds: 35
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001

@@ -90,7 +90,7 @@ final class ControlPlane implements AutoCloseable {
                 "--kubeconfig=config",
                 "--leader-elect=false",
                 "--secure-port=0",
-                "--controllers=statefulset,disruption,persistentvolume-binder",
+                "--controllers=statefulset,deployment,replicaset,ephemeral-volume,disruption,persistentvolume-binder",
                 "--pvclaimbinder-sync-period=1s");
         spawn("kube-scheduler", "--kubeconfig=config", "--leader-elect=false", "--secure-port=0");
     }

@@ -16,6 +16,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.Yaml;
 
 /** Checks that the files in {@code dist} are consistent and document their prerequisites. */
@@ -154,6 +156,42 @@ class DistTest {
         assertThat(file.object("Certificate", "raftqueue").path("spec").path("dnsNames"))
                 .extracting(JsonNode::asText)
                 .containsExactlyElementsOf(names);
+    }
+
+    @Test
+    void applicationReferencesAreConsistent() throws Exception {
+        var file = KubernetesFile.read("application-deployment.yaml");
+        JsonNode template = file.object("Deployment", "app").at("/spec/template");
+        JsonNode labels = template.at("/metadata/labels");
+        JsonNode nodes = file.object("Service", "app-nodes").path("spec");
+        assertThat(nodes.path("clusterIP").asText()).isEqualTo("None");
+        assertThat(nodes.path("publishNotReadyAddresses").asBoolean()).isTrue();
+        assertThat(template.findValues("matchLabels")).containsOnly(labels);
+        assertThat(List.of(
+                        nodes.path("selector"),
+                        file.object("Service", "app").at("/spec/selector"),
+                        file.object("PodDisruptionBudget", "app").at("/spec/selector/matchLabels")))
+                .allMatch(labels::equals);
+        assertThat(template.findValuesAsText("secretName"))
+                .containsExactly(
+                        file.object("Certificate", "app").at("/spec/secretName").asText());
+        assertThat(template.findValuesAsText("mountPath")).contains("/data", "/tls");
+        assertThat(template.at("/spec/containers/0/readinessProbe/httpGet/path").asText())
+                .isEqualTo("/actuator/health/readiness");
+    }
+
+    /** A server needs up to 25 s, and an application with an outbox 28 s. A pod first spends 5 s in preStop. */
+    @ParameterizedTest
+    @CsvSource({
+        "raftqueue.service, TimeoutStopSec, 25",
+        "compose.yaml, stop_grace_period, 25",
+        "statefulset.yaml, terminationGracePeriodSeconds, 30",
+        "application-deployment.yaml, terminationGracePeriodSeconds, 33"
+    })
+    void gracePeriodsCoverTheHandoverOfAVote(String name, String key, int neededSeconds) throws Exception {
+        Matcher seconds = Pattern.compile(key + "[=: ]+(\\d+)").matcher(file(name));
+        assertThat(seconds.find()).isTrue();
+        assertThat(Integer.parseInt(seconds.group(1))).isGreaterThan(neededSeconds);
     }
 
     /** An image without a tag is pulled on every start, so any restart could upgrade one node. */

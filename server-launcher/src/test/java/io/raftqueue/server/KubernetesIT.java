@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +41,52 @@ class KubernetesIT {
 
         twoPodsNeverShareAMachine();
         rolloutWaitsForAPodThatIsDown();
+    }
+
+    @Test
+    void anApplicationBootstrapsAndRollsOutWithoutASpareMachine() throws Exception {
+        cluster = new ControlPlane(directory);
+        cluster.start();
+        cluster.create(machine("a") + machine("b") + machine("c"));
+        cluster.create(IntStream.range(0, 7).mapToObj(KubernetesIT::volume).collect(Collectors.joining()));
+
+        Process creation = runCommandsOf("application-deployment.yaml");
+        until(
+                "four pods are scheduled",
+                () -> pods().stream().filter(KubernetesIT::isScheduled).count() == 4);
+        assertThat(pods())
+                .filteredOn(pod -> pod.at("/spec/containers/0/env")
+                        .findValuesAsText("name")
+                        .contains("RAFTQUEUE_BOOTSTRAP"))
+                .map(pod -> pod.at("/metadata/labels"))
+                .containsExactly(cluster.get("service/app-nodes").at("/spec/selector"));
+        until("the commands end", () -> {
+            runKubelets(pods());
+            return !creation.isAlive();
+        });
+        assertThat(creation.exitValue()).as(cluster.output("sh")).isZero();
+        assertThat(machines()).containsExactlyInAnyOrder("a", "b", "c");
+
+        cluster.kubectl("set", "image", "deployment/app", "app=app:new");
+        until("the rollout ends", () -> {
+            List<JsonNode> pods = pods();
+            assertThat(pods).filteredOn(KubernetesIT::isServing).hasSizeGreaterThanOrEqualTo(3);
+            runKubelets(pods);
+            return pods.stream()
+                    .allMatch(pod -> pod.at("/spec/containers/0/image").asText().equals("app:new"));
+        });
+        assertThat(machines()).containsExactlyInAnyOrder("a", "b", "c");
+    }
+
+    /** Starts the commands in the comment at the top of a manifest. */
+    private Process runCommandsOf(String file) throws Exception {
+        Path manifest = Files.writeString(directory.resolve(file), builtInObjects(file));
+        String commands = DistTest.file(file)
+                .lines()
+                .filter(line -> line.startsWith("#   "))
+                .map(line -> line.substring(1).replace(file, manifest.toString()))
+                .collect(Collectors.joining("\n"));
+        return cluster.spawn("sh", "-ec", commands);
     }
 
     private void twoPodsNeverShareAMachine() throws Exception {
@@ -74,7 +123,9 @@ class KubernetesIT {
                             "raftqueue-0: stopping; raftqueue-1: waiting until the other pods are ready; raftqueue-2: waiting");
         });
         until("the rollout ends", () -> {
-            runKubelets();
+            List<JsonNode> pods = pods();
+            assertMajority(pods);
+            runKubelets(pods);
             return !rollout.isAlive();
         });
         assertThat(rollout.exitValue()).as(cluster.output("sh")).isZero();
@@ -85,9 +136,7 @@ class KubernetesIT {
     }
 
     /** Removes the pods that are stopping, and makes new ones ready. */
-    private void runKubelets() throws Exception {
-        List<JsonNode> pods = pods();
-        assertMajority(pods);
+    private void runKubelets(List<JsonNode> pods) throws Exception {
         for (JsonNode pod : pods) {
             String name = pod.at("/metadata/name").asText();
             if (isStopping(pod)) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -27,10 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.yaml.snakeyaml.Yaml;
 
 /**
- * Runs the server's configurations of the page on scaling, with TLS. Each instance has a loopback address of its own, and a
+ * Runs servers in the layouts of the page on scaling, with TLS. Each instance has a loopback address of its own, and a
  * hosts file stands for DNS.
  */
 @Tag("campaign")
@@ -44,6 +44,8 @@ class ScalingIT {
     private int httpPort;
     private int raftPort;
     private String token;
+    private IntFunction<String> hostName = instance -> "app-nodes";
+    private String caFile = "certs/ca.pem";
 
     /** An application that joins through a DNS name, and sends a message. */
     static final class Application {
@@ -79,20 +81,15 @@ class ScalingIT {
     @Test
     void aStatefulSetGrowsAndShrinks() throws Exception {
         KubernetesFile file = KubernetesFile.read("statefulset.yaml");
-        List<JsonNode> additions = page.blocks("yaml").stream()
-                .<JsonNode>map(block -> new ObjectMapper().valueToTree(new Yaml().load(block.text())))
-                .toList();
-        JsonNode target = additions.get(2).at("/spec/scaleTargetRef");
-        JsonNode set = file.object(
-                        target.path("kind").asText(), target.path("name").asText())
-                .path("spec");
-        writeSecret(file.object("Certificate", "raftqueue").path("spec"), additions.get(1));
-        List<JsonNode> variables = new ArrayList<>();
-        set.at("/template/spec/containers/0/env").forEach(variables::add);
-        additions.get(0).forEach(variables::add);
-        publish(IntStream.range(0, 4)
-                .mapToObj(pod -> ip(pod) + " raftqueue-" + pod + "."
-                        + set.path("serviceName").asText()));
+        JsonNode set = file.object("StatefulSet", "raftqueue").path("spec");
+        hostName = pod -> "raftqueue-" + pod + "." + set.path("serviceName").asText();
+        caFile = "tls/ca.crt";
+        writeSecret(
+                file.object("Certificate", "raftqueue").path("spec"),
+                "urn:raftqueue:shop:raftqueue-3",
+                hostName.apply(3));
+        JsonNode variables = set.at("/template/spec/containers/0/env");
+        publish(IntStream.range(0, 4).mapToObj(pod -> ip(pod) + " " + hostName.apply(pod)));
 
         IntStream.range(0, 4).forEach(pod -> startPod(pod, variables));
         IntStream.range(0, 4).forEach(this::awaitReady);
@@ -178,12 +175,10 @@ class ScalingIT {
     }
 
     /** Writes the files of the certificate as cert-manager would. */
-    private void writeSecret(JsonNode... specs) throws IOException {
-        List<String> names = new ArrayList<>();
-        for (JsonNode spec : specs) {
-            spec.path("uris").forEach(uri -> names.add(uri.asText()));
-            spec.path("dnsNames").forEach(host -> names.add(host.asText()));
-        }
+    private void writeSecret(JsonNode spec, String... addedNames) throws IOException {
+        List<String> names = new ArrayList<>(List.of(addedNames));
+        spec.path("uris").forEach(uri -> names.add(uri.asText()));
+        spec.path("dnsNames").forEach(host -> names.add(host.asText()));
         String[] parts = new TestAuthority("raftqueue-ca")
                 .issue(names.toArray(String[]::new))
                 .pem()
@@ -194,14 +189,16 @@ class ScalingIT {
         Files.writeString(secret.resolve("ca.crt"), parts[2]);
     }
 
-    private void startPod(int pod, List<JsonNode> variables) {
+    private void startPod(int pod, JsonNode variables) {
         String name = "raftqueue-" + pod;
         Map<String, String> environment = new HashMap<>();
         for (JsonNode variable : variables) {
             String value =
                     variable.has("valueFrom") ? name : variable.path("value").asText();
-            environment.put(variable.path("name").asText(), localPorts(value.replace("$(RAFTQUEUE_ID)", name)));
+            environment.put(variable.path("name").asText(), localPorts(value));
         }
+        environment.put("RAFTQUEUE_VOTERS", "3");
+        environment.put("RAFTQUEUE_RADDR", hostName.apply(pod) + ":" + raftPort);
         // What the image and the volumes provide.
         environment.putAll(Map.of(
                 "RAFTQUEUE_HADDR",
@@ -223,11 +220,23 @@ class ScalingIT {
     }
 
     private String request(int instance, String path, String... options) throws Exception {
-        String url = "https://" + ip(instance) + ":" + httpPort + path;
+        String server = hostName.apply(instance) + ":" + httpPort;
+        String url = "https://" + server + path;
         return Processes.curl(
                 processes.directory(),
                 Stream.concat(
-                        Stream.of("-k", "--noproxy", "*", "-m", "30", "-H", "Authorization: Bearer " + token, url),
+                        Stream.of(
+                                "--cacert",
+                                caFile,
+                                "--resolve",
+                                server + ":" + ip(instance),
+                                "--noproxy",
+                                "*",
+                                "-m",
+                                "30",
+                                "-H",
+                                "Authorization: Bearer " + token,
+                                url),
                         Stream.of(options)));
     }
 
