@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,6 +23,10 @@ import java.util.function.BooleanSupplier;
  */
 final class BacklogCluster {
     static final int QUEUES = 24;
+
+    /** The payload of a taken message that {@link #fill} leaves in a sealed segment. */
+    static final String TAKEN = "already taken";
+
     private static final String BALLAST = "ballast";
 
     final SimulatedNodes nodes = new SimulatedNodes(1);
@@ -42,6 +47,8 @@ final class BacklogCluster {
         sendToAllQueues(10);
         sendBallast(2);
         sendToAllQueues(500);
+        scenario.awaitResult(send(BALLAST, TAKEN));
+        sendBallast(0);
         sendToAllQueues(500);
         sendToAllQueues(10);
         snapshot();
@@ -123,12 +130,30 @@ final class BacklogCluster {
                 && !member.core.log.damage().isSnapshotDamaged();
     }
 
+    /** Permanently damages the first record that contains this text. */
+    static void garble(SimulatedMember damaged, String text) {
+        for (String name : damaged.disk.list()) {
+            int at = new String(damaged.disk.bytes(name), ISO_8859_1).indexOf(text);
+            if (at >= 0) {
+                damaged.disk.flip(name, at, 0xFF);
+                return;
+            }
+        }
+        throw new AssertionError(damaged.name + " lacks " + text);
+    }
+
     /** Returns the first file of this kind. */
     static String file(SimulatedMember member, String prefix, String suffix) {
         return member.disk.list().stream()
                 .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** The simulation restarts a member after an I/O error without listing it among the stops. */
+    void assertNoMemberHasStopped() {
+        assertThat(nodes.stops).isEmpty();
+        assertThat(nodes.coverage).doesNotContain(CoverageEvent.DISK_ERROR);
     }
 
     /** Leases all messages, and reads each on every member. */

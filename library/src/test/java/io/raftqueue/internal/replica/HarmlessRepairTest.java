@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import static io.raftqueue.internal.replica.BacklogCluster.file;
+import static io.raftqueue.internal.replica.BacklogCluster.garble;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member does about a fault of its disk costs no intact message, and not the space that it needs. */
 @Tag("deterministic")
+@Tag("gate")
 class HarmlessRepairTest {
     private static final int SUBSCRIBERS = 40;
     private static final int EVENTS = 12;
@@ -64,20 +66,9 @@ class HarmlessRepairTest {
                 .toList();
     }
 
-    private static void garble(SimulatedMember damaged, String text) {
-        for (String name : damaged.disk.list()) {
-            int at = new String(damaged.disk.bytes(name), ISO_8859_1).indexOf(text);
-            if (at >= 0) {
-                damaged.disk.flip(name, at, 0xFF);
-                return;
-            }
-        }
-        throw new AssertionError(damaged.name + " lacks " + text);
-    }
-
     private void assertWhole() {
         cluster.awaitHealthy();
-        assertThat(cluster.nodes.stops).isEmpty();
+        cluster.assertNoMemberHasStopped();
         cluster.assertLeasesAllConfirmedMessages();
     }
 

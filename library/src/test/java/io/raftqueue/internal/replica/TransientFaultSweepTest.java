@@ -118,13 +118,13 @@ class TransientFaultSweepTest {
         for (Fault fault : faults) {
             try {
                 if (tried.add(classOf.apply(fault))) {
-                    List<String> stops = run(
+                    BacklogCluster cluster = run(
                             activity,
                             scope,
                             faulty -> faulty.forEach(
                                     member -> member.disk.readFaults().injectIn(fault.number(), fault.kind())));
                     if (fault.kind() == Kind.FLIP_A_BIT_ONCE || fault.kind() == Kind.READ_ZEROS_ONCE) {
-                        assertThat(stops).as("stops after one wrong read").isEmpty();
+                        cluster.assertNoMemberHasStopped();
                     }
                 }
             } catch (AssertionError | RuntimeException failure) {
@@ -169,8 +169,7 @@ class TransientFaultSweepTest {
                         .toList());
     }
 
-    /** Returns the errors with which members have stopped. */
-    private static List<String> run(Activity activity, Scope scope, Consumer<List<SimulatedMember>> inject) {
+    private static BacklogCluster run(Activity activity, Scope scope, Consumer<List<SimulatedMember>> inject) {
         var cluster = new BacklogCluster(scope == Scope.SINGLE_NODE ? 1 : 3);
         SimulatedMember leader = cluster.scenario.leader();
         List<SimulatedMember> members = new ArrayList<>(cluster.scenario.followers());
@@ -200,7 +199,7 @@ class TransientFaultSweepTest {
         assertThat(cluster.nodes.stops)
                 .as("members stop only with an error of the disk")
                 .allMatch(stop -> stop.contains("io.raftqueue.internal.log."));
-        return cluster.nodes.stops;
+        return cluster;
     }
 
     private static void perform(
@@ -227,12 +226,10 @@ class TransientFaultSweepTest {
                 cluster.sendBallast(1);
                 cluster.snapshot();
             }
-            // A single node can heal only if no body is hit.
+            // A single node can heal only if no waiting message is hit.
             case REPAIR ->
-                follower.disk.flip(
-                        BacklogCluster.file(follower, "carried-", ".seg"),
-                        cluster.nodes.members.size() == 1 ? 0 : 130,
-                        1);
+                BacklogCluster.garble(
+                        follower, cluster.nodes.members.size() == 1 ? BacklogCluster.TAKEN : "message 1.");
             case TRANSFER -> cluster.nodes.start(follower);
             case VERIFICATION -> {}
         }
