@@ -71,10 +71,7 @@ public final class BodyRepair {
     /** Whether this log can read the first of these bodies. */
     public boolean isFirstReadable(List<MessageRange> wanted) {
         return !wanted.isEmpty()
-                && !read(List.of(new MessageRange(
-                                wanted.get(0).queueUid(), wanted.get(0).firstId(), 1)))
-                        .intact()
-                        .isEmpty();
+                && parts.bodies.isFirstReadable(wanted.get(0));
     }
 
     /** Returns what this log holds of the first of the wanted bodies. */

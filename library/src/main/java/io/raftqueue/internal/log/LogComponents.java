@@ -143,6 +143,7 @@ final class LogComponents {
             gate.reportUnreadableTo(damage);
         }
         if (!damage.status().exists()) {
+snapshots.releaseKept();
             removeOrphans();
         }
         preallocation.preallocateAsync();
@@ -282,9 +283,9 @@ final class LogComponents {
         return corruption;
     }
 
-    /** Deletes replaced snapshots, and the indexes of absent files. No body may be missing, because an absent file may return. */
+    /** Deletes the indexes of absent files. No body may be missing, because an absent file may return. */
     void removeOrphans() throws IOException {
-        snapshots.releaseKept();
+        
         Set<String> names = new TreeSet<>(disk.list());
         indexedFiles().forEach(file -> names.add(file.name));
         for (String name : names) {

@@ -276,10 +276,13 @@ public final class LogDamage {
     /** Returns how many of these messages precede the first unreadable one. If none does, it fails the log and throws. */
     public long requireReadable(MessageRange wanted) {
         List<MessageRange> readable = MessageRange.without(List.of(wanted), status.unreadable());
-        if (readable.isEmpty() || readable.get(0).firstId() != wanted.firstId()) {
-            throw fail(unlocated(wanted.queueUid(), wanted.firstId()));
-        }
-        return readable.get(0).count();
+        if (!readable.isEmpty() && readable.get(0).firstId() == wanted.firstId()) {
+return readable.get(0).count();
+}
+if (!parts.bodies.isFirstReadable(wanted)) { // the fault may have passed since the survey
+throw fail(unlocated(wanted.queueUid(), wanted.firstId()));
+}
+return 1;
     }
 
     /** Fails the log. */
@@ -398,9 +401,9 @@ public final class LogDamage {
     /** Clears the record if no body is missing and the damaged files are deleted. */
     synchronized void clearIfRepaired() throws IOException {
         refresh();
-        if (!exists || status.bodies() > 0 || status.files() > quarantined.size() || !file.isReadable()) {
-            return;
-        }
+        if (!exists || status.bodies() > 0) { return; }
+parts.snapshots.releaseKept(); // first, because it may keep a damaged segment
+if (status.files() > quarantined.size() || !file.isReadable()) { return; }
         for (String name : quarantined) {
             parts.disk.delete(name);
         }

@@ -75,6 +75,10 @@ final class Repairs {
     private long nextRequestId;
     private long readableBytes;
     private boolean attempting;
+/** An attempt starts over if the fault seems to have passed, but only once, because reads may also fail at random. */
+private boolean restarted;
+
+
     private long endedAt;
     private long pauseNanos;
     private int damagedFiles;
@@ -183,8 +187,9 @@ final class Repairs {
         UUID supplier = suppliers.poll();
         if (!unreadable.isEmpty() && supplier != null) {
             ask(supplier, unreadable);
-        } else if (log.damage().isSnapshotDamaged()) {
-            end("its snapshot cannot be replaced yet"); // the next one will locate the readable bodies
+        } else if (log.damage().isSnapshotDamaged() && pauseNanos < LASTING_ERROR_PAUSE_NANOS) {
+// The next one will locate the readable bodies, unless only a cache has their locations.
+end("its snapshot cannot be replaced yet");
         } else {
             inBackground(
                     () -> {
@@ -231,14 +236,14 @@ final class Repairs {
                     disk.store(answered.wanted(), copies);
                     return copies.covered() > 0 ? BodyCopies.after(wanted, copies.covered()) : List.<MessageRange>of();
                 },
-                rest -> inBackground(() -> disk.isFirstReadable(rest), faultPassed -> {
-                    if (faultPassed) {
-                        pauseNanos = 0;
-                        end(null);
-                    } else {
-                        ask(from, rest);
-                    }
-                }));
+                rest -> inBackground(() -> disk.isFirstReadable(rest), readable -> {
+if (readable && !restarted) {
+restarted = true;
+recheck(disk.recheck());
+} else {
+ask(from, rest);
+}
+}));
     }
 
     /** Runs a step of the current attempt, and continues on the Raft thread. A failure ends the attempt. */
@@ -259,6 +264,7 @@ final class Repairs {
     /** @param failure why bodies are still missing, or null if none is */
     private void end(@Nullable String failure) {
         attempting = false;
+restarted = false;
         remaining = List.of();
         endedAt = sampledTime.getAsLong();
         pauseNanos = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, 2 * pauseNanos));
