@@ -30,26 +30,27 @@ public final class BodyRepair {
         return new LogVerifier(parts, true);
     }
 
-    /** Whether a snapshot is likely to fit without the reserve. */
-    public boolean hasSpaceForSnapshot(DiskStats disk) {
-        return disk.usableBytes() >= parts.snapshots.newestBytes() + margin();
+    /** Whether to write a snapshot: to replace a damaged one, or if other damage remains and it is likely to fit without the reserve. */
+    public boolean needsSnapshot(DiskStats disk) {
+        boolean damaged = !missing().isEmpty() || parts.damage.status().files() > 0;
+        boolean fits = disk.usableBytes() >= parts.snapshots.newestBytes() + margin();
+        return parts.damage.isSnapshotDamaged() || (damaged && fits);
     }
 
     /**
-     * Throws unless sends would still be accepted after copies of this size have replaced the damaged files. Those of a topic are larger,
-     * because each subscriber gets its own.
+     * Returns the missing bodies that are not known to be unreadable. Throws unless sends would still be accepted after their copies of this
+     * size have replaced the damaged files. Those of a topic are larger, because each subscriber gets its own.
      */
-    public void requireSpaceForCopies(long bytes, DiskStats disk) {
-        long growth = bytes
-                - parts.damage
-                        .files()
-                        .filter(file -> file.damaged)
-                        .mapToLong(file -> file.capacity)
-                        .sum();
-        if (growth > Math.max(0, disk.usableBytes() - disk.watermarkBytes())) {
+    public List<MessageRange> toCopy(long bytes, DiskStats disk) {
+        long freed = parts.damage
+                .files()
+                .mapToLong(file -> file.damaged ? file.capacity : 0)
+                .sum();
+        if (bytes - freed > Math.max(0, disk.usableBytes() - disk.watermarkBytes())) {
             throw noSpace(new DiskFullException(
                     "their copies need " + bytes + " bytes; they are read from the damaged files meanwhile"));
         }
+        return MessageRange.without(missing(), parts.damage.status().unreadable());
     }
 
     /** Returns the missing bodies, ordered by queue and ID. */
@@ -61,17 +62,6 @@ public final class BodyRepair {
         } finally {
             parts.snapshots.publishing.unlock();
         }
-    }
-
-    /** Returns the missing bodies that are not known to be unreadable. */
-    public List<MessageRange> readable() {
-        return MessageRange.without(missing(), parts.damage.status().unreadable());
-    }
-
-    /** Whether this log can read the first of these bodies. */
-    public boolean isFirstReadable(List<MessageRange> wanted) {
-        return !wanted.isEmpty()
-                && parts.bodies.isFirstReadable(wanted.get(0));
     }
 
     /** Returns what this log holds of the first of the wanted bodies. */
@@ -114,7 +104,6 @@ public final class BodyRepair {
     }
 
     private void write(List<byte[]> records) {
-
         parts.snapshots.publishing.lock();
         try {
             parts.gate.check();

@@ -219,11 +219,7 @@ final class BodyStore {
         }
     }
 
-    boolean isFirstReadable(MessageRange wanted) {
-return recordIfIntact(new MessageRange(wanted.queueUid(), wanted.firstId(), 1)) != null;
-}
-
-private byte @Nullable [] readRecord(MessageRange wanted) {
+    private byte @Nullable [] readRecord(MessageRange wanted) {
         List<byte[]> found = new ArrayList<>();
         Iterator<byte[]> read = Collections.emptyIterator();
         long bytes = 0;

@@ -47,8 +47,7 @@ final class CompactedFile {
             CompactedFile compacted = new CompactedFile(segment, header.installedWith(), records);
             segment.forgetOnDelete(records.metadata);
             long summaryEnd = header.capacity() - FOOTER_BYTES;
-            ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
-            Rereads.confirmed(file, footer, summaryEnd);
+            ByteBuffer footer = Rereads.confirmed(file, summaryEnd, FOOTER_BYTES);
             long start = footer.getLong(0);
             RunTable.Region runs = start < SegmentHeader.BYTES
                     ? null

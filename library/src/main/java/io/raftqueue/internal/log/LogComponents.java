@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,7 +142,7 @@ final class LogComponents {
             gate.reportUnreadableTo(damage);
         }
         if (!damage.status().exists()) {
-snapshots.releaseKept();
+            snapshots.releaseKept();
             removeOrphans();
         }
         preallocation.preallocateAsync();
@@ -264,9 +263,7 @@ snapshots.releaseKept();
 
     /** Returns the files that have a {@link RunTable}: the compacted files, then the log segments, each oldest first. */
     List<Segment> indexedFiles() {
-        return Stream.concat(compacted.all().stream().map(file -> file.segment), Stream.of(segments.all()))
-                .filter(Segment::hasRuns)
-                .toList();
+        return damage.files().filter(Segment::hasRuns).toList();
     }
 
     /** Throws the exception, or records it in salvage mode. */
@@ -285,7 +282,7 @@ snapshots.releaseKept();
 
     /** Deletes the indexes of absent files. No body may be missing, because an absent file may return. */
     void removeOrphans() throws IOException {
-        
+
         Set<String> names = new TreeSet<>(disk.list());
         indexedFiles().forEach(file -> names.add(file.name));
         for (String name : names) {

@@ -277,12 +277,17 @@ public final class LogDamage {
     public long requireReadable(MessageRange wanted) {
         List<MessageRange> readable = MessageRange.without(List.of(wanted), status.unreadable());
         if (!readable.isEmpty() && readable.get(0).firstId() == wanted.firstId()) {
-return readable.get(0).count();
-}
-if (!parts.bodies.isFirstReadable(wanted)) { // the fault may have passed since the survey
-throw fail(unlocated(wanted.queueUid(), wanted.firstId()));
-}
-return 1;
+            return readable.get(0).count();
+        }
+        if (!isFirstReadable(wanted)) { // the fault may have passed since the survey
+            throw fail(unlocated(wanted.queueUid(), wanted.firstId()));
+        }
+        return 1;
+    }
+
+    /** Reads the first of these bodies, and returns whether that succeeds now. */
+    public boolean isFirstReadable(MessageRange wanted) {
+        return parts.bodies.recordIfIntact(new MessageRange(wanted.queueUid(), wanted.firstId(), 1)) != null;
     }
 
     /** Fails the log. */
@@ -401,9 +406,13 @@ return 1;
     /** Clears the record if no body is missing and the damaged files are deleted. */
     synchronized void clearIfRepaired() throws IOException {
         refresh();
-        if (!exists || status.bodies() > 0) { return; }
-parts.snapshots.releaseKept(); // first, because it may keep a damaged segment
-if (status.files() > quarantined.size() || !file.isReadable()) { return; }
+        if (!exists || status.bodies() > 0) {
+            return;
+        }
+        parts.snapshots.releaseKept(); // first, because it may keep a damaged segment
+        if (status.files() > quarantined.size() || !file.isReadable()) {
+            return;
+        }
         for (String name : quarantined) {
             parts.disk.delete(name);
         }
@@ -431,7 +440,7 @@ if (status.files() > quarantined.size() || !file.isReadable()) { return; }
         return name.substring(0, name.lastIndexOf('.'));
     }
 
-    /** Returns the compacted files and the segments. */
+    /** Returns the compacted files, then the segments, each oldest first. */
     Stream<Segment> files() {
         return Stream.concat(parts.compacted.all().stream().map(each -> each.segment), Stream.of(parts.segments.all()));
     }

@@ -124,8 +124,7 @@ public final class LogVerifier {
         long bytes = 0;
         if (file.compacted) {
             long summaryEnd = file.capacity - CompactedFile.FOOTER_BYTES;
-            ByteBuffer footer = ByteBuffer.allocate(CompactedFile.FOOTER_BYTES);
-            Rereads.confirmed(file.file(), footer, summaryEnd);
+            ByteBuffer footer = Rereads.confirmed(file.file(), summaryEnd, CompactedFile.FOOTER_BYTES);
             if (footer.getLong(0) != file.end()) {
                 throw new CorruptLogException(parts.disk, file.name, summaryEnd, "its summary cannot be found");
             }

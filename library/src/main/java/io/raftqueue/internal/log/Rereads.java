@@ -29,6 +29,12 @@ final class Rereads {
         }
     }
 
+    static ByteBuffer confirmed(DiskFile file, long position, int length) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(length);
+        confirmed(file, bytes, position);
+        return bytes;
+    }
+
     /** Fills the buffer with what two consecutive reads have returned. For metadata, which is often used apart from its checksum. */
     static void confirmed(DiskFile file, ByteBuffer target, long position) throws IOException {
         long previous = -1;

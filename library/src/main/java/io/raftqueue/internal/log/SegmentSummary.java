@@ -86,8 +86,7 @@ final class SegmentSummary {
         Rereads.confirmed(file, ByteBuffer.wrap(head), from);
         int rest = length - head.length;
         int restCrc = StateInFile.scan(file, from + head.length, rest, (bytes, count) -> {});
-        ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-        Rereads.confirmed(file, stored, from + length);
+        ByteBuffer stored = Rereads.confirmed(file, from + length, Integer.BYTES);
         ByteBuffer in = ByteBuffer.wrap(head);
         boolean valid = in.getInt() == MAGIC
                 && in.getInt() == to - from

@@ -153,15 +153,13 @@ record SnapshotFile(
             CRC32C headCrc = checksum.start();
             headCrc.update(head.flip());
             int upToTail = Checksum.concat((int) headCrc.getValue(), stateCrc, stateBytes);
-            ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-            Rereads.confirmed(file, stored, tailStart + tailBytes);
+            ByteBuffer stored = Rereads.confirmed(file, tailStart + tailBytes, Integer.BYTES);
             if (stored.getInt(0) != Checksum.concat(upToTail, tailCrc, tailBytes)) {
                 throw corruption(disk, name, "its checksum does not match", null);
             }
             long end = tailStart + tailBytes;
             long runsStart = skipList(file, skipList(file, tailStart, 1, end), 3 * Long.BYTES, end);
-            ByteBuffer tail = ByteBuffer.allocate((int) (runsStart - tailStart));
-            Rereads.confirmed(file, tail, tailStart);
+            ByteBuffer tail = Rereads.confirmed(file, tailStart, (int) (runsStart - tailStart));
             int runBytes = (int) (end - runsStart);
             int runsCrc = StateInFile.scan(file, runsStart, runBytes, (bytes, count) -> {});
             found = decode(
@@ -184,8 +182,7 @@ record SnapshotFile(
 
     /** Returns the position after a count and that many items, which must end within the limit. */
     private static long skipList(DiskFile file, long position, int itemBytes, long limit) throws IOException {
-        ByteBuffer count = ByteBuffer.allocate(Integer.BYTES);
-        Rereads.confirmed(file, count, position);
+        ByteBuffer count = Rereads.confirmed(file, position, Integer.BYTES);
         long end = position + Integer.BYTES + Integer.toUnsignedLong(count.getInt(0)) * itemBytes;
         if (end > limit) {
             throw new IllegalArgumentException("a length of " + count.getInt(0));
@@ -197,8 +194,7 @@ record SnapshotFile(
     private static ByteBuffer readHead(DiskDirectory disk, String name, DiskFile file, Checksum checksum)
             throws IOException {
         long length = file.size();
-        ByteBuffer head = ByteBuffer.allocate((int) Math.min(length, HEAD_BYTES));
-        Rereads.confirmed(file, head, 0);
+        ByteBuffer head = Rereads.confirmed(file, 0, (int) Math.min(length, HEAD_BYTES));
         if (length >= 8
                 && head.getLong(0) >>> 8 == MAGIC >>> 8
                 && head.getLong(0) > MAGIC
@@ -226,8 +222,7 @@ record SnapshotFile(
         crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, MAGIC));
         int restBytes = (int) end - Long.BYTES;
         int restCrc = StateInFile.scan(file, Long.BYTES, restBytes, (bytes, count) -> {});
-        ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
-        Rereads.confirmed(file, stored, end);
+        ByteBuffer stored = Rereads.confirmed(file, end, Integer.BYTES);
         return stored.getInt(0) == Checksum.concat((int) crc.getValue(), restCrc, restBytes);
     }
 

@@ -34,14 +34,14 @@
  *
  * <ul>
  *   <li>{@code MessageIndex.release} forgets the locations of messages: a durable snapshot lacks them, and nobody reads them.
- *   <li>{@code MessageIndex.assign} and {@code onRunsStored} replace a location: the new file or table is fsynced, and was read back. Of two
+ *   <li>{@code MessageIndex.assign} and {@code onRunsStored} replace a location: the new file is fsynced, and its table was read back. Of two
  *       files, a start prefers the one without recorded damage, and then the copy.
  *   <li>{@code Reclaimer.removeDead} and {@code delete} delete a file with its indexes, damaged or not: no message is assigned to it, the
  *       snapshot covers its entries, and no kept snapshot ends in it.
  *   <li>{@code SnapshotStore.release} deletes a snapshot: a newer one is durable, and it is neither read nor kept.
  *   <li>{@code SnapshotStore.dropUnreadableRuns} forgets locations: their messages have left, or the block has failed its checksum
  *       repeatedly. In that case the snapshot is kept until no body is missing.
- *   <li>{@code LogDamage.clearIfRepaired} deletes quarantined files, and {@code LogComponents.removeOrphans} kept snapshots and the indexes
+ *   <li>{@code LogDamage.clearIfRepaired} deletes quarantined files and kept snapshots, and {@code LogComponents.removeOrphans} the indexes
  *       of absent files: no body is missing.
  *   <li>{@code LogComponents.replaceAll} deletes the whole log, as does {@code LogRecovery.findSegments} after a crash: an installed
  *       snapshot is durable with all its bodies.

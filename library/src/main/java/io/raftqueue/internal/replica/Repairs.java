@@ -75,9 +75,8 @@ final class Repairs {
     private long nextRequestId;
     private long readableBytes;
     private boolean attempting;
-/** An attempt starts over if the fault seems to have passed, but only once, because reads may also fail at random. */
-private boolean restarted;
-
+    /** An attempt starts over if the fault seems to have passed, but only once, because reads may also fail at random. */
+    private boolean restarted;
 
     private long endedAt;
     private long pauseNanos;
@@ -121,8 +120,7 @@ private boolean restarted;
             askNextSupplier();
         }
         // Fetching discarded bodies would take the space of the snapshot for which they were discarded. No snapshot
-        // comes if
-        // this member has caught up from the log after all, or leads.
+        // comes if this member has caught up from the log after all, or leads.
         boolean awaitsTransfer =
                 damage.discardedBefore() > 0 && !state.isUpToDate() && consensus.role() != RaftRole.LEADER;
         if (needed && !attempting && !awaitsTransfer && (pauseNanos == 0 || now - endedAt >= pauseNanos)) {
@@ -138,14 +136,9 @@ private boolean restarted;
             } else if (pass.hasMetIoError() && pauseNanos < LASTING_ERROR_PAUSE_NANOS) {
                 end("reads fail");
             } else {
-                inBackground(this::needsSnapshot, this::takeSnapshot);
+                inBackground(() -> disk.needsSnapshot(log.disk()), this::takeSnapshot);
             }
         });
-    }
-
-    private boolean needsSnapshot() {
-        boolean damaged = !disk.missing().isEmpty() || log.damage().status().files() > 0;
-        return log.damage().isSnapshotDamaged() || (damaged && disk.hasSpaceForSnapshot(log.disk()));
     }
 
     private void takeSnapshot(boolean needed) {
@@ -188,15 +181,10 @@ private boolean restarted;
         if (!unreadable.isEmpty() && supplier != null) {
             ask(supplier, unreadable);
         } else if (log.damage().isSnapshotDamaged() && pauseNanos < LASTING_ERROR_PAUSE_NANOS) {
-// The next one will locate the readable bodies, unless only a cache has their locations.
-end("its snapshot cannot be replaced yet");
+            // The next one will locate the readable bodies, unless only a cache has their locations.
+            end("its snapshot cannot be replaced yet");
         } else {
-            inBackground(
-                    () -> {
-                        disk.requireSpaceForCopies(readableBytes, log.disk());
-                        return disk.readable();
-                    },
-                    this::copyIntact);
+            inBackground(() -> disk.toCopy(readableBytes, log.disk()), this::copyIntact);
         }
     }
 
@@ -236,14 +224,14 @@ end("its snapshot cannot be replaced yet");
                     disk.store(answered.wanted(), copies);
                     return copies.covered() > 0 ? BodyCopies.after(wanted, copies.covered()) : List.<MessageRange>of();
                 },
-                rest -> inBackground(() -> disk.isFirstReadable(rest), readable -> {
-if (readable && !restarted) {
-restarted = true;
-recheck(disk.recheck());
-} else {
-ask(from, rest);
-}
-}));
+                rest -> inBackground(() -> !rest.isEmpty() && log.damage().isFirstReadable(rest.get(0)), readable -> {
+                    if (readable && !restarted) {
+                        restarted = true;
+                        recheck(disk.recheck());
+                    } else {
+                        ask(from, rest);
+                    }
+                }));
     }
 
     /** Runs a step of the current attempt, and continues on the Raft thread. A failure ends the attempt. */
@@ -264,7 +252,7 @@ ask(from, rest);
     /** @param failure why bodies are still missing, or null if none is */
     private void end(@Nullable String failure) {
         attempting = false;
-restarted = false;
+        restarted = false;
         remaining = List.of();
         endedAt = sampledTime.getAsLong();
         pauseNanos = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, 2 * pauseNanos));

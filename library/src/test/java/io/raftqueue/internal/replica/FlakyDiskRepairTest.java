@@ -84,7 +84,9 @@ class FlakyDiskRepairTest {
         String snapshot = file(member, "snapshot-", ".snap");
         member.disk.readFaults().fail(Operation.READ, snapshot);
         scenario.within(60, () -> damage().bodies() > 0);
-assertThat(member.core.log.body(taken.bodyQueue(), 2)).as("a body whose location is cached").isNotNull();
+        assertThat(member.core.log.body(taken.bodyQueue(), 2))
+                .as("a body whose location is cached")
+                .isNotNull();
 
         cluster.awaitHealthy();
         assertThat(cluster.nodes.stops).isEmpty();
@@ -108,8 +110,8 @@ assertThat(member.core.log.body(taken.bodyQueue(), 2)).as("a body whose location
     }
 
     @Test
-@Tag("gate")
-void aFileWhoseReadsFailAtRandomIsReplacedPromptly() {
+    @Tag("gate")
+    void aFileWhoseReadsFailAtRandomIsReplacedPromptly() {
         start(3);
         cluster.nodes.logOptions = cluster.nodes.logOptions.withSegmentBytes(8 << 20);
         restart();
