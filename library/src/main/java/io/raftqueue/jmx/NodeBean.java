@@ -138,18 +138,17 @@ record NodeBean(InternalNode node) implements NodeMXBean {
 
     @Override
     public String getAlerts() {
-        List<String> labels = new ArrayList<>();
-        var details = new StringJoiner(" ");
-        for (Shortage shortage : node.load().shortages()) {
-            labels.add(shortage.label());
-            details.add(shortage.description() + ".");
-        }
-        for (VoterStatus.Problem problem : node.voterStatus().problems()) {
-            labels.add(problem.kind());
-            details.add(problem.toString());
+        List<Shortage> shortages = node.load().shortages();
+        String details =
+                shortages.stream().map(shortage -> shortage.description() + ".").collect(Collectors.joining(" "));
+        if (shortages.size() < 2) {
+            return details;
         }
         // JConsole cuts the text at the width of its cell, so all alerts are named first.
-        return (labels.size() < 2 ? "" : labels.size() + " alerts: " + String.join(", ", labels) + ". ") + details;
+        return shortages.stream()
+                        .map(Shortage::label)
+                        .collect(Collectors.joining(", ", shortages.size() + " alerts: ", ". "))
+                + details;
     }
 
     @Override

@@ -80,7 +80,7 @@ public interface NodeMXBean {
      * @since 0.6.0
      */
     @Description(
-            "Who uses the most of a shared limit that is nearly reached, and problems of the membership; else empty")
+            "Who uses the most of the heap, the disk, the long polls or the queues, if one is nearly used up; else empty")
     default String getAlerts() {
         return "";
     }

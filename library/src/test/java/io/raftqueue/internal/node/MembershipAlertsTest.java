@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Where operators see the problems of the membership. */
 class MembershipAlertsTest {
     @Test
-    void theOverviewAndJmxShowThem() throws Exception {
+    void theOverviewShowsThemButJmxAlertsRemainsAboutSharedLimits() throws Exception {
         var problem = new VoterStatus.Problem("two-clusters", "There are two", "Stop one.");
         try (MemberNode node = MemberNode.withBackend(
                         SingleNodeFixture.options(1_000), Clock.SYSTEM, options -> new InMemoryReplica(options) {
@@ -37,8 +37,9 @@ class MembershipAlertsTest {
             node.whenClosed(NodeBeans.register(node)::close);
             var server = ManagementFactory.getPlatformMBeanServer();
             assertThat(server.queryNames(new ObjectName("io.raftqueue:type=Node,*"), null))
-                    .anySatisfy(name ->
-                            assertThat(server.getAttribute(name, "Alerts")).isEqualTo("There are two. Stop one."));
+                    .isNotEmpty()
+                    .allSatisfy(name -> assertThat((String) server.getAttribute(name, "Alerts"))
+                            .doesNotContain("There are two"));
         }
     }
 }
