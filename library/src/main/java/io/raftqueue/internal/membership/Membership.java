@@ -317,7 +317,7 @@ public final class Membership {
         levels.onMessage(e.sender(), e.senderAddress());
         if (e.clusterId() != null && cluster.id() == null) {
             discovery.onClusterFound(e.clusterId());
-        } else if (e.clusterId() != null && !e.clusterId().equals(cluster.id())) {
+        } else if (filter.revealsSecondCluster(e)) {
             problems.onOtherCluster(e, now);
         }
         PeerMessage message = e.message();

@@ -88,6 +88,17 @@ final class MessageFilter {
         }
     }
 
+    /**
+     * Whether the sender is in another cluster, and one of the two looks for its own instances at the other. It is normal that an
+     * unrelated cluster still sends to a dead member whose address was reused, and that this class then probes it.
+     */
+    boolean revealsSecondCluster(Envelope e) {
+        boolean searching = e.message() instanceof HelloResponse response
+                ? response.knowsRequester() || !probed.contains(e.sender())
+                : e.message() instanceof Hello && e.target() == null;
+        return searching && e.clusterId() != null && !e.clusterId().equals(cluster.id());
+    }
+
     /** Whether the response shows that another cluster has this node as a member, with a different disk. */
     boolean isClaim(Envelope e, HelloResponse response) {
         UUID localCluster = cluster.id();

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.spi.VoterStatus.Problem;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("deterministic")
 class SplitApplicationTest {
     private static final Begin JOIN = new Begin.Join("app:3001");
+    private static final UUID OTHER = new UUID(7, 7);
 
     private final IsolatedCore node = new IsolatedCore();
 
@@ -110,24 +113,54 @@ class SplitApplicationTest {
         assertThat(problems(core)).isEmpty();
         node.advance(core, 10_000);
 
-        var other = new UUID(7, 7);
         for (int probe = 0; probe < 3; probe++) {
             assertThat(problems(core)).containsExactly("too-few-voters");
             assertThat(node.addresses).contains("app1:3001");
             node.addresses.clear();
             core.receive(new Envelope(
-                    other,
+                    OTHER,
                     IsolatedCore.LEADER,
                     "node01",
                     "app1:3001",
                     IsolatedCore.SELF,
-                    new HelloResponse("node01", "app1:3001", "", other, false, "", "", "app1:3001")));
+                    new HelloResponse("node01", "app1:3001", "", OTHER, false, "", "", "app1:3001")));
             node.advance(core, 5_100);
         }
         assertThat(problems(core)).containsExactly("two-clusters", "too-few-voters");
 
         node.advance(core, 30_000);
         assertThat(problems(core)).containsExactly("too-few-voters");
+    }
+
+    /** Returns the problems of a cluster that has received these messages from another one, every second for 20 s. */
+    private List<String> problemsAfter(UUID target, PeerMessage... messages) {
+        ReplicaCore core = node.start(new Begin.Standalone());
+        for (int second = 0; second < 20; second++) {
+            node.advance(core, 1_000);
+            for (PeerMessage message : messages) {
+                core.receive(new Envelope(OTHER, IsolatedCore.THIRD, "other", "other:3001", target, message));
+            }
+        }
+        return problems(core);
+    }
+
+    /** The other cluster keeps sending to its dead member. Only if that had this node's name are the two related. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void inheritingAnAddressFromAnotherClusterIsAProblemOnlyWithTheSameName(boolean sameName) {
+        var response = new HelloResponse("other", "other:3001", "", OTHER, sameName, "", "", "other:3001");
+        assertThat(problemsAfter(IsolatedCore.SELF, new Presence(false), response))
+                .isEqualTo(sameName ? List.of("two-clusters") : List.of());
+    }
+
+    @Test
+    void theNodeThatInheritedTheAddressOfADeadMemberIsNoProblem() {
+        assertThat(problemsAfter(IsolatedCore.SELF, new Hello("app2:3001"))).isEmpty();
+    }
+
+    @Test
+    void aClusterThatLooksForItsInstancesHereIsAProblem() {
+        assertThat(problemsAfter(null, new Hello("app2:3001"))).containsExactly("two-clusters");
     }
 
     @Test
