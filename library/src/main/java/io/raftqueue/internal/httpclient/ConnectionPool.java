@@ -349,7 +349,7 @@ public final class ConnectionPool implements AutoCloseable {
      *
      * @param oldest every address has had this failure or a later one; 0 if one has had none
      */
-    public record Failures(int addresses, int latest, int oldest) {}
+    public record Failures(List<InetSocketAddress> addresses, int latest, int oldest) {}
 
     public Failures failures() {
         return addresses.failures();

@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +34,7 @@ final class HostAddresses {
 
     private volatile int failures;
     private volatile int unknownAt;
-    private volatile int count = 1;
+    private volatile List<InetSocketAddress> resolved = List.of();
     private volatile @Nullable InetSocketAddress current;
 
     /** The host to refresh; null if its addresses cannot change, or while it is being refreshed. */
@@ -61,7 +60,7 @@ final class HostAddresses {
     }
 
     private synchronized InetSocketAddress select(HostPort host, List<InetSocketAddress> all) {
-        count = Set.copyOf(all).size();
+        resolved = all.stream().distinct().toList();
         resolvedAt = clock.nanoTime();
         refreshable = isFixed(host.host()) ? null : host;
         lastFailure.keySet().retainAll(all);
@@ -101,12 +100,12 @@ final class HostAddresses {
     }
 
     synchronized ConnectionPool.Failures failures() {
-        int oldest = lastFailure.size() < count ? 0 : Collections.min(lastFailure.values());
-        return new ConnectionPool.Failures(count, failures, Math.max(oldest, unknownAt));
+        int oldest = lastFailure.size() < count() ? 0 : Collections.min(lastFailure.values());
+        return new ConnectionPool.Failures(resolved, failures, Math.max(oldest, unknownAt));
     }
 
     int count() {
-        return count;
+        return Math.max(1, resolved.size());
     }
 
     /**

@@ -57,7 +57,7 @@ class HostAddressesTest {
         var visited = new ArrayList<String>();
         for (int i = 0; i < 6; i++) {
             visited.add(get());
-            assertThat(pool.failures()).isEqualTo(new ConnectionPool.Failures(3, i, Math.max(0, i - 2)));
+            assertThat(pool.failures()).isEqualTo(new ConnectionPool.Failures(records, i, Math.max(0, i - 2)));
             pool.failOver();
             var rotated = new ArrayList<>(records);
             Collections.rotate(rotated, 1);

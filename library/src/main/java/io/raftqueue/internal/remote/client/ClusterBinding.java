@@ -5,7 +5,6 @@ import io.raftqueue.internal.httpclient.ConnectionPool.Failures;
 import io.raftqueue.internal.text.ClusterId;
 import java.net.InetSocketAddress;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * The cluster that a client uses. The client binds to the first cluster that serves it, and servers of other clusters
  * reject its requests. It follows a new cluster, as after a restore, only when it has tried every address without finding
  * its own, and every server that has served it names the new one, so that one wrong address cannot move it. A host name
- * needs half of its IP addresses for that, because the others may be of an unused IP version. Thread-safe.
+ * needs a majority of its IPv4 or of its IPv6 addresses for that, because one version may be unused. Thread-safe.
  */
 final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
@@ -95,10 +94,7 @@ final class ClusterBinding {
         named.computeIfAbsent(server, unused -> new HashMap<>()).put(address, other);
         boolean replaced = true;
         for (int i = 0; i < failures.size(); i++) {
-            Failures host = failures.get(i);
-            int naming = Collections.frequency(named.getOrDefault(i, Map.of()).values(), other);
-            boolean allTried = host.oldest() > atFirstRejection.get(i).latest();
-            replaced &= naming >= host.addresses() || (allTried && (!served.get(i) || 2 * naming >= host.addresses()));
+            replaced &= isReplaced(i, failures.get(i), other);
         }
         if (replaced) {
             LOG.warn(
@@ -111,5 +107,24 @@ final class ClusterBinding {
             onChange.run();
             epoch = new Epoch(epoch.number + 1, other);
         }
+    }
+
+    @GuardedBy("this")
+    private boolean isReplaced(int server, Failures host, UUID other) {
+        Map<InetSocketAddress, UUID> clusters = named.getOrDefault(server, Map.of());
+        List<InetSocketAddress> naming = host.addresses().stream()
+                .filter(address -> other.equals(clusters.get(address)))
+                .toList();
+        boolean majority = naming.stream()
+                .anyMatch(address -> 2 * countOfVersion(address, naming) > countOfVersion(address, host.addresses()));
+        boolean allTried = host.oldest() > atFirstRejection.get(server).latest();
+        return allTried ? majority || !served.get(server) : majority && naming.equals(host.addresses());
+    }
+
+    private static long countOfVersion(InetSocketAddress example, List<InetSocketAddress> addresses) {
+        Class<?> version = example.getAddress().getClass();
+        return addresses.stream()
+                .filter(each -> version.isInstance(each.getAddress()))
+                .count();
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,27 +51,47 @@ class ClusterBindingTest {
     }
 
     private void reject(int server, UUID cluster) {
-        binding.onRejected(server, address(0), cluster, List.of(new Failures(1, 0, 0), new Failures(1, 0, 0)));
+        var host = new Failures(List.of(address(0, false)), 0, 0);
+        binding.onRejected(server, address(0, false), cluster, List.of(host, host));
     }
 
-    private static InetSocketAddress address(int number) {
-        return InetSocketAddress.createUnresolved("ip" + number, 3000);
+    private static InetSocketAddress address(int number, boolean ipv6) {
+        return new InetSocketAddress(ipv6 ? "::1" : "127.0.0.1", 3000 + number);
     }
 
-    /** One name, whose addresses are in the new cluster (N), down (-), or in the old cluster without a leader (o). */
+    /**
+     * One name, whose addresses are in the new cluster (N), down (-), or in the old cluster without a leader (o). Its IPv6
+     * addresses are in the new cluster (n) or down (6).
+     */
     @ParameterizedTest
-    @CsvSource({"N,1", "NNN,1", "N-,1", "NN-,1", "N--,0", "No,0", "NNo,0", "Nooo,0"})
-    void clientLeavesANameOnlyIfNoAddressHasItsClusterAndHalfHaveTheNewOne(String addresses, int moves) {
+    @CsvSource({
+        "N,1",
+        "NNN,1",
+        "N6,1",
+        "NN-,1",
+        "NN-666,1",
+        "N-,0",
+        "N--,0",
+        "N-n6,0",
+        "No,0",
+        "no,0",
+        "NNo,0",
+        "Nooo,0"
+    })
+    void clientLeavesANameOnlyIfNoAddressHasItsClusterAndMostHaveTheNewOne(String addresses, int moves) {
         binding.onServed(0, OWN);
         int count = addresses.length();
+        List<InetSocketAddress> all = IntStream.range(0, count)
+                .mapToObj(i -> address(i, "n6".indexOf(addresses.charAt(i)) >= 0))
+                .toList();
         for (int failures = 0; failures < 4 * count; failures++) {
             char state = addresses.charAt(failures % count);
-            if (state == 'N') {
+            if (state == 'N' || state == 'n') {
                 binding.onRejected(
                         0,
-                        address(failures % count),
+                        all.get(failures % count),
                         OTHER,
-                        List.of(new Failures(count, failures, Math.max(0, failures - count + 1))));
+                        List.of(new Failures(all, failures, Math.max(0, failures - count + 1))));
             } else if (state == 'o') {
                 binding.onResponse(OWN);
             }

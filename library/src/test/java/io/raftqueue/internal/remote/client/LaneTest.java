@@ -43,7 +43,8 @@ class LaneTest extends LaneFixture {
 
     private void replaceCluster() {
         servers.binding.onServed(0, new UUID(0, 1));
-        servers.binding.onRejected(0, new InetSocketAddress(0), new UUID(0, 2), List.of(new Failures(1, 0, 0)));
+        var address = new InetSocketAddress(0);
+        servers.binding.onRejected(0, address, new UUID(0, 2), List.of(new Failures(List.of(address), 0, 0)));
     }
 
     private void useOldestProtocol() {
