@@ -107,7 +107,6 @@ public final class Membership {
     private final Rejections rejections;
     private final Departure departure;
     private final Voters voters;
-    private final MembershipProblems problems;
 
     /** A request that this node relays to the leader on behalf of a non-member. */
     private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
@@ -154,7 +153,6 @@ public final class Membership {
         this.reachability = new Reachability(consensus, health, peers);
         this.filter = new MessageFilter(self, cluster, peers);
         this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::bootstrap);
-        this.problems = new MembershipProblems(self);
         this.transports = new TransportConflicts(self, network, cluster, discovery);
         this.requests =
                 new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
@@ -237,11 +235,6 @@ public final class Membership {
         return voters;
     }
 
-    public VoterStatus status(long now) {
-        VoterStatus status = voters.status(now);
-        return new VoterStatus(status.target(), status.members(), status.changes(), problems.current());
-    }
-
     public MemberDamage damage() {
         return damage;
     }
@@ -273,7 +266,7 @@ public final class Membership {
         cluster.tick(now);
         cluster.formerPeers().forEach(member -> sendHello(member.raftAddress(), now));
         reachability.tick(now);
-        problems.tick(consensus.configuration(), now);
+        voters.problems.tick(consensus.configuration(), now);
         discovery.tick(now);
         listedJoins.tick(now);
         requests.tick(now);
@@ -318,7 +311,7 @@ public final class Membership {
         if (e.clusterId() != null && cluster.id() == null) {
             discovery.onClusterFound(e.clusterId());
         } else if (filter.revealsSecondCluster(e)) {
-            problems.onOtherCluster(e, now);
+            voters.problems.onOtherCluster(e, now);
         }
         PeerMessage message = e.message();
         if (message instanceof Hello hello) {

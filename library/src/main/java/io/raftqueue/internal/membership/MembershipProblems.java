@@ -64,20 +64,18 @@ final class MembershipProblems {
             tooFewSince = null;
         } else if (tooFewSince == null) {
             tooFewSince = now;
+        } else if (now - tooFewSince >= GRACE_NANOS && alone) {
+            found.add(new Problem(
+                    "cluster-of-one",
+                    "The directory of " + self.name() + " holds a cluster of one member, although its settings"
+                            + " name other nodes: no message is replicated",
+                    "Only a node with an empty directory joins a cluster. Keep one directory, export the messages"
+                            + " of the others, and start their nodes with empty ones."));
         } else if (now - tooFewSince >= GRACE_NANOS) {
-            found.add(
-                    alone
-                            ? new Problem(
-                                    "cluster-of-one",
-                                    "The directory of " + self.name()
-                                            + " holds a cluster of one member, although its settings"
-                                            + " name other nodes: no message is replicated",
-                                    "Only a node with an empty directory joins a cluster. Keep one directory, export the messages"
-                                            + " of the others, and start their nodes with empty ones.")
-                            : new Problem(
-                                    "too-few-voters",
-                                    "The cluster has only " + voters + " of " + self.voters() + " voters",
-                                    "Start more instances. If they are running, check that they are ready, and in this cluster."));
+            found.add(new Problem(
+                    "too-few-voters",
+                    "The cluster has only " + voters + " of " + self.voters() + " voters",
+                    "Start more instances. If they are running, check that they are ready, and in this cluster."));
         }
         for (Problem problem : found) {
             if (current.stream().noneMatch(known -> known.kind().equals(problem.kind()))) {

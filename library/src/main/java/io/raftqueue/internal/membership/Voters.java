@@ -37,6 +37,7 @@ public final class Voters {
     private static final int MAX_CHANGES = 20;
 
     final VoterReports reports;
+    final MembershipProblems problems;
 
     private final LocalNode self;
     private final int target;
@@ -79,6 +80,7 @@ public final class Voters {
         this.reachability = reachability;
         this.onChange = onChange;
         this.reports = new VoterReports(self.incarnation(), target, peers, formats);
+        this.problems = new MembershipProblems(self);
     }
 
     boolean isEnabled() {
@@ -198,7 +200,7 @@ public final class Voters {
         List<VoterStatus.Member> members = configuration == null
                 ? List.of()
                 : configuration.members().stream().map(m -> describe(m, now)).toList();
-        return new VoterStatus(target, members, List.copyOf(changes));
+        return new VoterStatus(target, members, List.copyOf(changes), problems.current());
     }
 
     private VoterStatus.Member describe(Member member, long now) {

@@ -69,7 +69,7 @@ final class CoreStatusSource implements StatusSource {
                         cluster.awaitsOlderCluster(),
                         cluster.leaving(),
                         cluster.removed(),
-                        core.membership.status(now),
+                        core.membership.voters().status(now),
                         core.membership.voters().mayStandBy()),
                 new ReplicaView.Disks(
                         health.storageFull(consensus.configuration(), consensus.leader(), now),

@@ -13,11 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record VoterStatus(int target, List<Member> members, List<Change> changes, List<Problem> problems) {
     /** The status of a node that is in no cluster, or that does not expose who votes. */
-    public static final VoterStatus NONE = new VoterStatus(0, List.of(), List.of());
-
-    public VoterStatus(int target, List<Member> members, List<Change> changes) {
-        this(target, members, changes, List.of());
-    }
+    public static final VoterStatus NONE = new VoterStatus(0, List.of(), List.of(), List.of());
 
     /** A lasting difference between the cluster and this node's settings. It does not affect readiness. */
     public record Problem(String kind, String description, String remedy) {

@@ -5,7 +5,6 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.spi.VoterFigures;
-import io.raftqueue.internal.spi.VoterStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -51,12 +50,6 @@ final class NodeHealth {
             issues.checkCertificate();
         }
         return issues.found;
-    }
-
-    static List<HealthIssue> of(VoterStatus voters) {
-        return voters.problems().stream()
-                .map(problem -> HealthIssue.ofNode(problem.kind(), false, problem.description(), problem.remedy()))
-                .toList();
     }
 
     private void add(String kind, boolean critical, String description, String remedy) {

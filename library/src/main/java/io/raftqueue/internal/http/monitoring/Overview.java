@@ -65,7 +65,9 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
             List<QueueStats> all = selectedQueue == null ? queues : node.queues();
             issues.addAll(NodeHealth.of(
                     status, all.stream().mapToLong(QueueStats::bytes).sum()));
-            issues.addAll(NodeHealth.of(node.voterStatus()));
+            for (var problem : node.voterStatus().problems()) {
+                issues.add(HealthIssue.ofNode(problem.kind(), false, problem.description(), problem.remedy()));
+            }
             node.load().shortages().forEach(shortage -> issues.add(HealthIssue.of(shortage)));
             if ("".equals(selectedQueue)) { // "queue status --watch" asks each further member only about itself
                 issues.addAll(TopicHealth.ofLocalConsumers(node, all));
