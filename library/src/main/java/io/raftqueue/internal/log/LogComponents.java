@@ -282,7 +282,6 @@ final class LogComponents {
 
     /** Deletes the indexes of absent files. No body may be missing, because an absent file may return. */
     void removeOrphans() throws IOException {
-
         Set<String> names = new TreeSet<>(disk.list());
         indexedFiles().forEach(file -> names.add(file.name));
         for (String name : names) {

@@ -313,9 +313,10 @@ public final class LogDamage {
         }
     }
 
-    private MissingBodiesException unlocated(long queueUid, long id) {
+    private synchronized MissingBodiesException unlocated(long queueUid, long id) {
+        String suspect = names.stream().findFirst().orElse(DamageFile.NAME);
         return new MissingBodiesException(
-                parts.disk.path(), DamageFile.NAME, "no file holds message " + id + " of queue " + queueUid, null);
+                parts.disk.path(), suspect, "no file holds message " + id + " of queue " + queueUid, null);
     }
 
     /** Creates the file of the record, so that it needs no space later. */

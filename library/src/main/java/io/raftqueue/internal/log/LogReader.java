@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -231,7 +232,8 @@ final class LogReader {
             return null;
         }
         try {
-            return Rereads.<@Nullable T>onFailure(() -> read.from(segment));
+            return Rereads.onFailure(() -> Optional.ofNullable(read.from(segment)))
+                    .orElse(null);
         } catch (IOException | CorruptLogException e) {
             if (segment.isClosed()) {
                 return null; // an interrupt closed the file, and a deleted one cannot be opened again

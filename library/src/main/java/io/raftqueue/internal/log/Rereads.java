@@ -5,21 +5,20 @@ import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /** A disk may fail a read or return wrong bytes although its file is intact, so one read never decides that a file is damaged. */
 final class Rereads {
     /** Enough for two equal reads after one wrong one. */
     private static final int MAX_READS = 4;
 
-    interface Read<T extends @Nullable Object> {
+    interface Read<T> {
         T run() throws IOException;
     }
 
     private Rereads() {}
 
     /** Runs a read that verifies its own checksums, and repeats it once if it fails. */
-    static <T extends @Nullable Object> T onFailure(Read<T> read) throws IOException {
+    static <T> T onFailure(Read<T> read) throws IOException {
         try {
             return read.run();
         } catch (DiskFullException noDescriptor) {

@@ -81,6 +81,7 @@ final class Repairs {
     private long endedAt;
     private long pauseNanos;
     private int damagedFiles;
+    private boolean surveyed;
     private boolean loggedFailure;
 
     /** @param firstRequestId higher than all that earlier starts of this node used */
@@ -109,12 +110,13 @@ final class Repairs {
         log.damage().setRepairable(membership.damage().mayBeSupplied());
         LogDamage.Status damage = log.damage().status();
         boolean needed = damage.exists() || log.damage().isSnapshotDamaged();
-        if (!needed || damage.files() > damagedFiles) {
+        if (!needed || damage.files() > damagedFiles || (surveyed && !damage.surveyed())) {
             pauseNanos = 0;
             responseNanos = RESPONSE_NANOS;
             loggedFailure = false;
         }
         damagedFiles = damage.files();
+        surveyed = damage.surveyed();
         if (request != null && now - request.sentAt() >= responseNanos) {
             request = null;
             askNextSupplier();

@@ -4,6 +4,7 @@ import static io.raftqueue.internal.replica.BacklogCluster.file;
 import static io.raftqueue.internal.replica.BacklogCluster.garble;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.MessageBody;
@@ -11,6 +12,7 @@ import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.command.Subscribe;
 import io.raftqueue.internal.command.Subscriptions;
 import io.raftqueue.internal.log.LogDamage;
+import io.raftqueue.internal.log.MissingBodiesException;
 import io.raftqueue.internal.log.disk.ReadFaults;
 import io.raftqueue.internal.log.disk.ReadFaults.Operation;
 import java.util.ArrayList;
@@ -171,7 +173,7 @@ class HarmlessRepairTest {
             takes.add(scenario.submit(member, new Command.Take("jobs", max), 10));
         }
         scenario.within(5, () -> !member.up);
-        assertThat(cluster.nodes.stops).singleElement().asString().contains("message 6 ");
+        assertThat(cluster.nodes.stops).singleElement().asString().contains("message 6 ", "log-000000000002");
         assertThat(takes.stream()
                         .filter(CompletableFuture::isDone)
                         .mapToInt(take -> ((Result.Taken) take.join()).count())
@@ -225,6 +227,26 @@ class HarmlessRepairTest {
             }
         }
         assertWhole();
+    }
+
+    @Test
+    void damageThatSpreadsInAFileIsRepairedAtOnce() {
+        startWithTopic();
+        scenario.awaitResult(scenario.send(member, 5 << 20, 30));
+        long largeEntry = member.core.log.lastIndex();
+        cluster.sendBallast(1);
+        member.disk.capacity(member.disk.used() + (400 << 10));
+        garble(member, "event 6.");
+        scenario.advance(45);
+        garble(member, "event 9.");
+        assertThat(member.core.log.entry(largeEntry))
+                .as("it evicts the others from the cache")
+                .isNotNull();
+        long uid = member.core.state().stats("s0").uid();
+        assertThatThrownBy(() -> member.core.log.body(uid, 9)).isInstanceOf(MissingBodiesException.class);
+
+        scenario.awaitResult(scenario.submit(member, new Command.Take("s0", EVENTS), 2));
+        assertThat(member.core.log.body(uid, 9)).asString(ISO_8859_1).contains("event 9.");
     }
 
     @ParameterizedTest
