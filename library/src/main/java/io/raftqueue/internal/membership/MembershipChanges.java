@@ -309,12 +309,11 @@ final class MembershipChanges {
         if (!voters.isEnabled()) {
             return conflict(text);
         }
-        return current().members().stream()
-                        .anyMatch(m -> !m.voter() && !voters.isListed(m) && !reachability.isReachable(m, now))
+        return current().members().stream().anyMatch(m -> !voters.isListed(m) && !reachability.isReachable(m, now))
                 ? new Verdict(
                         Status.CHANGE_IN_PROGRESS,
                         text + ", but a " + ReleasedPhrase.CHANGE_IN_PROGRESS
-                                + ": an unreachable standby is removed after a minute")
+                                + ": an unreachable member is removed after a minute")
                 : conflict(text + ": let further instances connect as clients");
     }
 

@@ -169,24 +169,29 @@ public final class Voters {
 
     /**
      * Whether this closing member should keep running, because the leader may still give its vote to a standby. It does not
-     * wait if it is listed, if the leader lacks the option, or if there is neither a leader nor a majority to elect one.
+     * wait if it is listed, or if the leader lacks the option. A voter waits even without a majority, because the missing votes
+     * may be those of successors that paused during their promotion, and cannot elect a leader without it.
      */
     public boolean isHandingOver(long now) {
         Long since = closingSince;
         Member me = consensus.member(self.incarnation());
-        if (since == null || me == null || isListed(me) || released || now - since >= maxWaitNanos(me)) {
+        if (since == null || me == null || isListed(me) || released) {
+            return false;
+        }
+        boolean awaitsSuccessor = (me.voter() || !consensus.configurationCommitted()) && mayHaveSuccessor();
+        if (now - since >= (awaitsSuccessor ? HANDOVER_NANOS : ANNOUNCEMENT_NANOS)) {
             return false;
         }
         UUID leader = consensus.leader();
-        return leader == null ? status(now).toleratedFailures() >= 0 : reports.optionOf(leader) != Option.UNSET;
+        return leader == null
+                ? awaitsSuccessor || status(now).toleratedFailures() >= 0
+                : reports.optionOf(leader) != Option.UNSET;
     }
 
-    private long maxWaitNanos(Member me) {
+    private boolean mayHaveSuccessor() {
         Configuration members = Objects.requireNonNull(consensus.configuration(), "a member has a configuration");
-        boolean mayVote = me.voter() || !consensus.configurationCommitted();
-        boolean hasSuccessor =
-                members.members().size() > Math.min(target, members.voters().size());
-        return mayVote && hasSuccessor ? HANDOVER_NANOS : ANNOUNCEMENT_NANOS;
+        return members.members().size() > Math.min(target, members.voters().size())
+                && !members.members().stream().map(Member::incarnation).allMatch(reports::isClosing);
     }
 
     /** Whether this member is unlisted and votes, so that the majority still counts it after it has closed. */

@@ -148,7 +148,11 @@ class RolloutScenariosTest {
         SimulatedMember added = fleet.add(1).get(0);
         assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CONFLICT);
 
-        fleet.running().subList(3, 16).forEach(fleet::kill);
+        fleet.kill(fleet.node(2));
+        assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CHANGE_IN_PROGRESS);
+        fleet.within(10, () -> fleet.voters().size() == 3 && !fleet.voters().contains("node2"));
+
+        fleet.running().stream().filter(m -> m.slot >= 3 && m != added).forEach(fleet::kill);
         fleet.advance(4);
 
         assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CHANGE_IN_PROGRESS);
@@ -198,6 +202,28 @@ class RolloutScenariosTest {
         fleet.advance(2);
 
         fleet.closeWithinGracePeriod(fleet.running().subList(0, 3));
+
+        assertThat(fleet.voters()).containsExactlyInAnyOrder("node3", "node4", "node5");
+        fleet.checkMessages();
+    }
+
+    /** Green still counts as caught up, so it is promoted until blue alone is no majority. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    @Tag("heavy")
+    void blueWaitsForGreenThatPausesDuringTheHandover(int steps) {
+        Fleet fleet = withStandbys(false, 3);
+        List<SimulatedMember> blue = fleet.running().subList(0, 3);
+        List<SimulatedMember> green = fleet.running().subList(3, 6);
+        blue.forEach(fleet::signal);
+        for (int i = 0; i < steps; i++) {
+            fleet.step();
+        }
+
+        green.forEach(member -> member.paused = true);
+        fleet.advance(6);
+        green.forEach(member -> member.paused = false);
+        fleet.within(15, () -> blue.stream().noneMatch(member -> member.up));
 
         assertThat(fleet.voters()).containsExactlyInAnyOrder("node3", "node4", "node5");
         fleet.checkMessages();
