@@ -168,7 +168,7 @@ spec:
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 2
             timeoutSeconds: 2
-            # Spring Boot reports readiness for a moment when it has started, before the starter withdraws it.
+            # An application with its own ApplicationAvailability bean is ready for a moment when it has started.
             successThreshold: 2
             failureThreshold: 2
           lifecycle:

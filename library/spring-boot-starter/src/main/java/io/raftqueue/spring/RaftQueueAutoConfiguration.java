@@ -32,8 +32,8 @@ import org.springframework.context.event.ContextClosedEvent;
  * @since 0.3.0
  */
 @AutoConfiguration(
+        beforeName = "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration",
         afterName = {
-            "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration",
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration", // Spring Boot 3
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
             "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
@@ -149,7 +149,14 @@ public class RaftQueueAutoConfiguration {
     }
 
     @Bean
-    @ConditionalOnBean({QueueProvider.class, ApplicationAvailability.class})
+    @ConditionalOnBean(QueueProvider.class)
+    @ConditionalOnMissingBean(ApplicationAvailability.class)
+    NodeAvailability applicationAvailability() {
+        return new NodeAvailability();
+    }
+
+    @Bean
+    @ConditionalOnBean(QueueProvider.class)
     @ConditionalOnMissingBean(name = "raftQueueAvailability")
     AvailabilityMonitor raftQueueAvailability(
             ApplicationContext context,
@@ -158,6 +165,9 @@ public class RaftQueueAutoConfiguration {
             QueueProvider provider,
             RaftQueueProperties properties) {
         boolean readiness = Objects.requireNonNullElse(properties.readiness(), provider instanceof RaftNode);
+        if (readiness && provider instanceof RaftNode && availability instanceof NodeAvailability own) {
+            own.follow(InternalNode.behind(provider));
+        }
         return new AvailabilityMonitor(context, availability, health, readiness);
     }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 
@@ -109,6 +113,30 @@ class ScalingTest {
         standby.close();
         awaitMembers(listed.get(0), List.of("app-0", "app-1", "app-2"), 3);
         assertThat(orders.take()).isEqualTo("hello");
+    }
+
+    /** Spring Boot declares readiness at startup, and a single probe that sees it lets a platform stop an old instance. */
+    @Test
+    void aPodOutsideTheClusterIsNotReadyEvenForAMoment() {
+        List<ReadinessState> probed = new CopyOnWriteArrayList<>();
+        applications.start(
+                List.of(Applications.StarterOnly.class),
+                context -> context.addApplicationListener(event -> {
+                    if (event instanceof ApplicationReadyEvent) {
+                        // Only this listener gets the event, as if the monitor's turn had not come yet.
+                        var availability = context.getBean(ApplicationAvailabilityBean.class);
+                        availability.onApplicationEvent(
+                                new AvailabilityChangeEvent<>(context, ReadinessState.ACCEPTING_TRAFFIC));
+                        probed.add(availability.getReadinessState());
+                    }
+                }),
+                "raftqueue.voters=3",
+                "raftqueue.id=new",
+                "raftqueue.raft-address=127.0.0.11:" + port,
+                "raftqueue.join=127.0.0.10:" + port,
+                "raftqueue.directory=" + directory);
+
+        assertThat(probed).containsExactly(ReadinessState.REFUSING_TRAFFIC);
     }
 
     /** A node whose bean has no destroy method outlives the context. */
