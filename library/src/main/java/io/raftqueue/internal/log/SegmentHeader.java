@@ -105,7 +105,8 @@ final class SegmentHeader {
         if (size < BYTES) {
             throw corruption(disk, file, 0, "it has " + size + " bytes, fewer than a segment's header");
         }
-        ByteBuffer b = Rereads.confirmed(file, 0, BYTES);
+        ByteBuffer b = ByteBuffer.allocate(BYTES);
+        Rereads.confirmed(file, b, 0);
         if (b.getLong(0) != MAGIC) {
             throw corruption(disk, file, 0, "it does not begin as a segment does");
         }

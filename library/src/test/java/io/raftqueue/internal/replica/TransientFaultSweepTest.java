@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -62,8 +62,12 @@ class TransientFaultSweepTest {
         }
     }
 
-    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
+
+    @AfterEach
+    void restoreLogging() {
+        silence.close();
+    }
 
     static Stream<Arguments> sweeps() {
         String selected = System.getProperty("sweep.only", "");
