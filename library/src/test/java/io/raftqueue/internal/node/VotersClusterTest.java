@@ -222,10 +222,10 @@ class VotersClusterTest {
             ((ReplicatedNode) cluster.node(4)).crash();
             RaftNode busy = cluster.node(1);
             orders(busy).send("long");
-            Worker worker =
-                    orders(busy).subscribe(WorkerOptions.of(1).drain(TIMEOUT.multipliedBy(2)), job -> mayFinish.get());
-            await().atMost(TIMEOUT).until(() -> worker.running() == 1);
+            Worker worker = startJob(orders(busy), mayFinish);
             var drained = CompletableFuture.runAsync(worker::close, task -> new Thread(task).start());
+            await().atMost(TIMEOUT)
+                    .until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
             var stopped = CompletableFuture.runAsync(
                     () -> stopTogether(cluster, IntStream.of(2, 3)), task -> new Thread(task).start());
 
@@ -249,8 +249,7 @@ class VotersClusterTest {
             var node = (MemberNode) cluster.node(1);
             RaftQueue<String> owner = ReplicatedNode.owningQueue(node, "orders", PayloadCodec.string());
             orders(node).send("long");
-            Worker worker = owner.subscribe(WorkerOptions.of(1).drain(TIMEOUT.multipliedBy(2)), job -> mayFinish.get());
-            await().atMost(TIMEOUT).until(() -> worker.running() == 1);
+            startJob(owner, mayFinish);
 
             var closed = CompletableFuture.runAsync(owner::close, task -> new Thread(task).start());
             try {
@@ -324,6 +323,17 @@ class VotersClusterTest {
             jobMayFinish.complete(null);
             running.forEach(MemberNode::crash);
         }
+    }
+
+    /** Waits for the handler itself: {@link Worker#running} also counts a job that is about to start, which closing releases. */
+    private static Worker startJob(RaftQueue<String> queue, CompletableFuture<Void> mayFinish) {
+        var started = new CompletableFuture<Void>();
+        Worker worker = queue.subscribe(WorkerOptions.of(1).drain(TIMEOUT.multipliedBy(2)), job -> {
+            started.complete(null);
+            mayFinish.get();
+        });
+        await().atMost(TIMEOUT).until(started::isDone);
+        return worker;
     }
 
     /** Runs a blocking call while the clock advances. */
