@@ -169,7 +169,7 @@ public final class Voters {
 
     /**
      * Whether this closing member should keep running, because the leader may still give its vote to a standby. It does not
-     * wait if it is listed, or if the leader lacks the option. A voter waits even without a majority, because the missing votes
+     * wait if it is listed, or if the leader lacks the option. A voter waits even without a majority if the missing votes
      * may be those of successors that paused during their promotion, and cannot elect a leader without it.
      */
     public boolean isHandingOver(long now) {
@@ -184,7 +184,7 @@ public final class Voters {
         }
         UUID leader = consensus.leader();
         return leader == null
-                ? awaitsSuccessor || status(now).toleratedFailures() >= 0
+                ? (awaitsSuccessor && mayRegainMajority(now)) || status(now).toleratedFailures() >= 0
                 : reports.optionOf(leader) != Option.UNSET;
     }
 
@@ -192,6 +192,15 @@ public final class Voters {
         Configuration members = Objects.requireNonNull(consensus.configuration(), "a member has a configuration");
         return members.members().size() > Math.min(target, members.voters().size())
                 && !members.members().stream().map(Member::incarnation).allMatch(reports::isClosing);
+    }
+
+    /** A missing voter may only be paused, unless it has announced its shutdown, or has not reported since this member started. */
+    private boolean mayRegainMajority(long now) {
+        Configuration members = Objects.requireNonNull(consensus.configuration(), "a member has a configuration");
+        long mayRun = members.voters().stream()
+                .filter(voter -> describe(voter, now).live() || reports.isStaying(voter.incarnation()))
+                .count();
+        return mayRun >= members.majority();
     }
 
     /** Whether this member is unlisted and votes, so that the majority still counts it after it has closed. */

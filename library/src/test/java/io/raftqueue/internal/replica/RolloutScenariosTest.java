@@ -242,6 +242,29 @@ class RolloutScenariosTest {
                 .isBetween(Duration.ofSeconds(11), Duration.ofSeconds(13));
     }
 
+    /** The standby is still a member, because the majority left with it. */
+    @Test
+    void aVoterDoesNotWaitForAMajorityThatHasClosed() {
+        var fleet = new Fleet(1, 5, false);
+        fleet.awaitReady(fleet.add(1));
+        fleet.close(List.of(fleet.node(0), fleet.node(3), fleet.node(4), fleet.node(5)));
+        fleet.advance(4);
+        assertThat(fleet.voterStatus(fleet.node(1)).members()).hasSize(6);
+
+        assertThat(fleet.closeWithinGracePeriod(List.of(fleet.node(1)))).isLessThan(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void aVoterThatReturnedFromZeroAloneClosesAtOnce() {
+        Fleet fleet = withStandbys(false, 1);
+        fleet.close(fleet.running());
+        fleet.advance(1);
+        fleet.start(fleet.node(1));
+        fleet.advance(1);
+
+        assertThat(fleet.closeWithinGracePeriod(fleet.running())).isLessThan(Duration.ofSeconds(1));
+    }
+
     /** The last member is a standby, or a voter without one. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
