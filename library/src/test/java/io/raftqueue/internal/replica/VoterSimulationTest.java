@@ -9,10 +9,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real cores with the {@code voters} option under random faults, which hit whenever a swap is under way. */
 @Tag("deterministic")
-@Tag("slow")
 class VoterSimulationTest {
     static LongStream seeds() {
         long first = Long.getLong("voters.seed", 0);
@@ -21,6 +21,15 @@ class VoterSimulationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("campaign")
+    void bothScenariosHoldWithMoreSeeds(long seed) {
+        theClusterRecoversByItselfWithEveryConfirmedMessage(seed);
+        aPlatformThatActsOnReadinessAloneKeepsTheMajority(seed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1, 7})
+    @Tag("slow")
     void theClusterRecoversByItselfWithEveryConfirmedMessage(long seed) {
         boolean withList = seed % 2 == 0;
         int target = seed % 8 < 6 ? 3 : 5;
@@ -47,7 +56,8 @@ class VoterSimulationTest {
 
     /** The platform knows nothing of votes. It stops an old instance, for good, as soon as a new one is ready. */
     @ParameterizedTest
-    @MethodSource("seeds")
+    @ValueSource(longs = {0, 3})
+    @Tag("slow")
     void aPlatformThatActsOnReadinessAloneKeepsTheMajority(long seed) {
         int target = seed % 4 < 3 ? 3 : 5;
         var fleet = new Fleet(seed, target, false);
