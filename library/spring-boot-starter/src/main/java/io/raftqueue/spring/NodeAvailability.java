@@ -14,7 +14,7 @@ final class NodeAvailability extends ApplicationAvailabilityBean {
     private volatile @Nullable RaftNode node;
 
     /** Not a constructor argument, because an application's node may depend on this bean. */
-    void follow(@Nullable RaftNode node) {
+    void follow(RaftNode node) {
         this.node = node;
     }
 

@@ -165,8 +165,11 @@ public class RaftQueueAutoConfiguration {
             QueueProvider provider,
             RaftQueueProperties properties) {
         boolean readiness = Objects.requireNonNullElse(properties.readiness(), provider instanceof RaftNode);
-        if (readiness && provider instanceof RaftNode && availability instanceof NodeAvailability own) {
-            own.follow(InternalNode.behind(provider));
+        if (readiness
+                && provider instanceof RaftNode node
+                && InternalNode.behind(node) != null // a mock may have no status
+                && availability instanceof NodeAvailability own) {
+            own.follow(node);
         }
         return new AvailabilityMonitor(context, availability, health, readiness);
     }

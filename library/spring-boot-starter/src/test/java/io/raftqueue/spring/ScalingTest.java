@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.pages.Page;
@@ -137,6 +138,36 @@ class ScalingTest {
                 "raftqueue.directory=" + directory);
 
         assertThat(probed).containsExactly(ReadinessState.REFUSING_TRAFFIC);
+    }
+
+    @Test
+    void readinessFollowsTheStatusThatAnApplicationsWrapperReports() throws InterruptedException {
+        NodeStatus ready;
+        try (RaftNode alone = RaftNode.builder()
+                .directory(directory.resolve("alone"))
+                .standalone()
+                .start()) {
+            alone.awaitReady(TIMEOUT);
+            ready = alone.status();
+        }
+        RaftNode outside = RaftNode.builder()
+                .id("new")
+                .raftAddress("127.0.0.11:" + port)
+                .join("127.0.0.10:" + port)
+                .directory(directory.resolve("new"))
+                .start();
+        var wrapper = (RaftNode) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftNode.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("status") ? ready : method.invoke(outside, arguments));
+
+        var application = applications.start(
+                List.of(Applications.StarterOnly.class),
+                context -> context.registerBean(RaftNode.class, () -> wrapper));
+
+        assertThat(application.getBean(ApplicationAvailability.class).getReadinessState())
+                .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
     }
 
     /** A node whose bean has no destroy method outlives the context. */
