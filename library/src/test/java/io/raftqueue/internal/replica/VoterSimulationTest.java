@@ -54,7 +54,7 @@ class VoterSimulationTest {
         fleet.checkMessages();
     }
 
-    /** The platform knows nothing of votes. It stops an old instance, for good, as soon as a new one is ready. */
+    /** The platform knows nothing of votes. It permanently stops an old instance as soon as a new one is ready. */
     @ParameterizedTest
     @ValueSource(longs = {0, 3})
     @Tag("slow")
