@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Release 0.6.0 knows neither standbys nor demotions, but follows a leader that has the {@code voters} option. */
 @Tag("compatibility")
+@Tag("slow")
 class VotersBesideReleaseIT {
     @RegisterExtension
     final Processes processes = new Processes();
