@@ -169,6 +169,11 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * RaftQueue's own command format. Unsupported methods throw an {@link UnsupportedOperationException} that names the
      * alternative. A wrapper should forward this method: see {@link QueueProvider#unwrap}.
      *
+     * <p>{@code node.unwrap(ReplicatedStateMachine.class)} returns the node's state machine, a thread-safe
+     * {@code ReplicatedStateMachine<String, Map<String, String>>} from the name of each queue to its settings. Its
+     * {@code put} creates a queue or replaces all of its settings, and its {@code remove} deletes a queue with its messages.
+     * They fail with this library's exceptions, and a retry is safe unless another caller changes the same queue.
+     *
      * @throws IllegalArgumentException if this node does not support the type
      */
     @Override

@@ -169,6 +169,7 @@ class ArchitectureTest {
                 rule(
                         INTERNAL + "jgroups..",
                         BACKEND,
+                        INTERNAL + "settings..",
                         INTERNAL + "lifecycle..",
                         INTERNAL + "tls..",
                         INTERNAL + "wire..",

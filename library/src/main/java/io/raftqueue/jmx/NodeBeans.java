@@ -55,6 +55,9 @@ public final class NodeBeans implements AutoCloseable {
     @GuardedBy("this")
     private @Nullable ObjectName name;
 
+    @GuardedBy("this")
+    private Runnable stopWatching = () -> {};
+
     /** The version of the queues at the last sync. */
     @GuardedBy("this")
     private long version;
@@ -67,7 +70,7 @@ public final class NodeBeans implements AutoCloseable {
 
     private NodeBeans(InternalNode node) {
         this.node = node;
-        this.events = new NodeNotifications(node.id(), node::voterStatus, this::queuesChanged, this::queueFull);
+        this.events = new NodeNotifications(node.id(), node::voterStatus, this::queueFull);
         this.scheduler = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-jmx-" + node.id()));
     }
 
@@ -86,6 +89,7 @@ public final class NodeBeans implements AutoCloseable {
             registerProtocols(name);
         }
         node.addListener(events);
+        stopWatching = node.watchQueues(this::queuesChanged);
         syncQueues();
         var unused = scheduler.scheduleWithFixedDelay(this::syncQueues, 1, 1, TimeUnit.SECONDS);
     }
@@ -182,6 +186,7 @@ public final class NodeBeans implements AutoCloseable {
         closed = true;
         scheduler.shutdownNow();
         node.removeListener(events);
+        stopWatching.run();
         queues.values().forEach(registration -> registry.unregister(registration.name()));
         queues.clear();
         protocols.forEach(registry::unregister);

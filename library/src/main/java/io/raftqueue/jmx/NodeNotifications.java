@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 final class NodeNotifications implements NodeListener {
     private final String node;
     private final Supplier<VoterStatus> voters;
-    private final Runnable queuesChangedAction;
     private final Consumer<String> queueFullAction;
     final NotificationSender sender;
 
@@ -24,11 +23,9 @@ final class NodeNotifications implements NodeListener {
     /** The log index of the last automatic change that was emitted. Confined to the event thread. */
     private long lastChange;
 
-    NodeNotifications(
-            String node, Supplier<VoterStatus> voters, Runnable queuesChangedAction, Consumer<String> queueFullAction) {
+    NodeNotifications(String node, Supplier<VoterStatus> voters, Consumer<String> queueFullAction) {
         this.node = node;
         this.voters = voters;
-        this.queuesChangedAction = queuesChangedAction;
         this.queueFullAction = queueFullAction;
         this.sender = new NotificationSender(
                 node,
@@ -70,11 +67,6 @@ final class NodeNotifications implements NodeListener {
                 sender.emit("members", change.description());
             }
         }
-    }
-
-    @Override
-    public void queuesChanged() {
-        queuesChangedAction.run();
     }
 
     @Override

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class JavaSnippetsTest {
     private static final String PREAMBLE = "package io.raftqueue.pages; import java.nio.file.*; import java.time.*;"
             + " import java.util.*; import java.util.concurrent.*; import io.raftqueue.*; import io.raftqueue.codec.*;"
+            + " import org.jgroups.raft.blocks.ReplicatedStateMachine;"
             + " import io.raftqueue.http.*; import io.raftqueue.testing.*; import io.opentelemetry.context.*; import io.opentelemetry.context.propagation.*;"
             + " import io.opentelemetry.api.trace.propagation.*; public class %s extends SnippetProgram { protected void run() throws Exception {\n";
 

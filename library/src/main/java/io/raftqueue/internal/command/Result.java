@@ -301,7 +301,17 @@ public sealed interface Result {
 
     record Purged(long count) implements Result {}
 
-    record Configured() implements Result {}
+    /**
+     * @param previous null unless the command has options, and this member applied it. It is neither stored nor transmitted
+     */
+    record Configured(@Nullable Previous previous) implements Result {
+        /** What a {@link Command.Configure} replaced. The settings are null if it created the queue. */
+        public record Previous(ReplicatedQueueStats.@Nullable Settings settings) {}
+
+        public Configured() {
+            this(null);
+        }
+    }
 
     record Deleted(boolean existed) implements Result {}
 

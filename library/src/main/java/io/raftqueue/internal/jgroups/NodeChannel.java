@@ -1,15 +1,17 @@
 package io.raftqueue.internal.jgroups;
 
 import io.raftqueue.Role;
+import io.raftqueue.internal.backend.QueueMap;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.jgroups.raft.JGroupsRaft;
+import io.raftqueue.internal.jgroups.raft.ReplicatedQueues;
 import io.raftqueue.internal.jgroups.stack.NodeStack;
 import io.raftqueue.internal.log.SegmentedLog;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import org.jgroups.raft.RaftHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +22,7 @@ public final class NodeChannel implements AutoCloseable {
     private final NodeStack stack;
     private final JGroupsRaft engine;
     private final HostNode node;
-    private final RaftHandle handle;
+    private final ReplicatedQueues queues;
 
     public NodeChannel(NodeStack stack, JGroupsRaft engine, HostNode node, SegmentedLog log, Path directory)
             throws Exception {
@@ -28,7 +30,7 @@ public final class NodeChannel implements AutoCloseable {
         this.engine = engine;
         this.node = node;
         stack.add(engine.protocols());
-        this.handle = engine.attach(stack.channel(), node, log, directory);
+        this.queues = engine.attach(stack.channel(), node, log, directory);
     }
 
     public void connect() throws Exception {
@@ -37,19 +39,29 @@ public final class NodeChannel implements AutoCloseable {
         node.start();
     }
 
+    public QueueMap queueMap() {
+        return queues;
+    }
+
+    /** See {@link ReplicatedQueues#update}. */
+    public void updateQueues(Map<String, @Nullable Settings> changes) {
+        queues.update(changes);
+    }
+
     /** Notifies the role listeners of jgroups-raft. There are no notifications after {@link Role#SHUTDOWN}. */
     public void roleChanged(Role to) {
         engine.protocol().roleChanged(to);
     }
 
     /**
-     * Returns the handle if it has the requested type, so that callers need not depend on JGroups.
+     * Returns the handle or the state machine if it has the requested type, so that callers need not depend on JGroups.
      *
      * @param callbacks runs its listeners, and completes its futures
      */
     public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         engine.protocol().setCallbacks(callbacks);
-        return type.isInstance(handle) ? type.cast(handle) : null;
+        Object found = type.isInstance(queues.handle()) ? queues.handle() : queues;
+        return type.isInstance(found) ? type.cast(found) : null;
     }
 
     /** Returns an MBean for each protocol that the node's messages cross, by the protocol's name. */
@@ -62,5 +74,6 @@ public final class NodeChannel implements AutoCloseable {
     @Override
     public void close() {
         stack.close();
+        queues.closeListeners();
     }
 }

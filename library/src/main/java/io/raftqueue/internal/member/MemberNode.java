@@ -9,11 +9,13 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.backend.OutcomeSource;
+import io.raftqueue.internal.backend.QueueMap;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.node.CallLimits;
+import io.raftqueue.internal.node.QueueMapOperations;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.server.ClientService;
@@ -67,6 +69,10 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
         this.options = options;
         this.load = new MemberLoad(replica, this::waitingConsumers, clock);
         replica.reportWorkers(this::workerActivity);
+        QueueMap queues = replica.queueMap();
+        if (queues != null) {
+            queues.bind(new QueueMapOperations(this));
+        }
     }
 
     /**
@@ -177,6 +183,12 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     public long countMoved(QueueStats source) {
         return movedCounts.estimate(source);
+    }
+
+    @Override
+    public Runnable watchQueues(Runnable action) {
+        QueueMap queues = replica.queueMap();
+        return queues == null ? super.watchQueues(action) : queues.watchQueues(action);
     }
 
     @Override

@@ -566,7 +566,8 @@ public abstract class ReplicatedNode implements InternalNode {
             return type.cast(this);
         }
         throw new IllegalArgumentException(
-                this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");
+                this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle"
+                        + " and an org.jgroups.raft.blocks.ReplicatedStateMachine");
     }
 
     @Override

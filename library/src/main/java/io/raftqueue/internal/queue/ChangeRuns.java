@@ -1,6 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Coalesces adjacent changes within a batch: 64 consecutive sends are reported as one change. */
 final class ChangeRuns {
@@ -80,6 +83,10 @@ final class ChangeRuns {
 
     void ended(String queue, long fromId, long toId) {
         changes.ended(queue, fromId, toId);
+    }
+
+    void configured(Command.Configure command, @Nullable Settings previous) {
+        changes.configured(command, previous);
     }
 
     void secret(long secret) {

@@ -1,6 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the changes made by a batch, in order for each body queue, on the thread that applies it. Used to update the body index and the
@@ -36,6 +39,9 @@ public interface Changes {
      * coalesced.
      */
     default void ended(String queue, long fromId, long toId) {}
+
+    /** Called when such a command with options succeeds. The previous settings are null if it created the queue. */
+    default void configured(Command.Configure command, @Nullable Settings previous) {}
 
     /** Called with the secret from which receipts are derived. Called once in the lifetime of a cluster. */
     default void secret(long secret) {}

@@ -52,6 +52,9 @@ final class ConfigureRules {
         if (options != null && !(after.equals(before) && labels.equals(metadata.labels()))) {
             queue.setMetadata(new QueueMetadata(labels, metadata.createdAtMillis(), epochMillis, metadata.idSalt()));
         }
+        if (options != null) { // without them, the caller has created the queue already
+            batch.runs.configured(command, existing == null ? null : before);
+        }
         return new Result.Configured();
     }
 

@@ -140,8 +140,9 @@ final class Applier {
         }
         stateWatcher.headerSizes.onApplying(batch);
         BatchResult outcome = state.apply(entry.index(), entry.time(), batch, stateWatcher);
+        stateWatcher.settings.publish();
         stateWatcher.outcomes.wake(state);
-        listener.onBatchApplied(entry, batch, outcome);
+        listener.onBatchApplied(entry, batch, stateWatcher.settings.withPrevious(batch, outcome));
     }
 
     /** Applies an internal Raft entry. Returns its configuration, if it has one. */

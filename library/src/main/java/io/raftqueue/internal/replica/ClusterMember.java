@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.backend.QueueMap;
 import io.raftqueue.internal.command.OutcomeLookup;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
@@ -88,6 +89,11 @@ public interface ClusterMember {
 
     /** Returns the record of the messages that remote clients took, or null if this member keeps none. */
     default @Nullable TakeLedger takeLedger() {
+        return null;
+    }
+
+    /** Returns the state machine, or null if this member runs without jgroups-raft's channel. */
+    default @Nullable QueueMap queueMap() {
         return null;
     }
 

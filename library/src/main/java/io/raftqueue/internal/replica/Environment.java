@@ -1,17 +1,20 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.RaftEngine;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The external dependencies of a {@link ReplicaCore}: its directory, the network, executors and randomness. A
@@ -25,6 +28,7 @@ import java.util.random.RandomGenerator;
  * @param inlineBatch likewise, but the calling thread runs the batch itself if the Raft thread is idle
  * @param nanoTime this machine's monotonic clock
  * @param wallMillis this machine's wall clock, in milliseconds
+ * @param queueMap receives the settings of the queues that a batch or a snapshot created or changed; null for deleted ones
  * @param heap shared by all nodes of this JVM
  */
 public record Environment(
@@ -44,4 +48,5 @@ public record Environment(
         LongSupplier nanoTime,
         LongSupplier wallMillis,
         ReplicaEvents events,
+        Consumer<Map<String, @Nullable Settings>> queueMap,
         HeapBudget heap) {}

@@ -104,7 +104,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         long epoch = ClientSession.epochOf(
                 env.self().identity().epoch(), env.uuids().get().hashCode());
         this.takes = new TakeLedger(log::body, env.background());
-        this.stateWatcher = new StateWatcher(log, env.events(), takes);
+        this.stateWatcher = new StateWatcher(log, env.events(), takes, new SettingsChanges(env.queueMap()));
         this.consensus = new Consensus(env.consensus(), self, log, this::send, this, env.random(), env.engine());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);

@@ -2,7 +2,9 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState;
@@ -25,11 +27,13 @@ final class StateWatcher extends BodyIndexUpdater {
             new HeaderSizes(table::get, MemoryLimits.ofThisProcess().heap());
 
     final OutcomeWatches outcomes = new OutcomeWatches();
+    final SettingsChanges settings;
 
     private volatile long secret;
 
-    StateWatcher(SegmentedLog log, ReplicaEvents events, TakeLedger takes) {
+    StateWatcher(SegmentedLog log, ReplicaEvents events, TakeLedger takes, SettingsChanges settings) {
         super(log.messages());
+        this.settings = settings;
         this.takes = takes;
         this.events = events;
     }
@@ -37,7 +41,7 @@ final class StateWatcher extends BodyIndexUpdater {
     @Override
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
-        table.remove(queue);
+        remove(queue);
         outcomes.onDeleted(queue);
         headerSizes.onDeleted(queue);
         takes.onQueueDeleted(queueUid);
@@ -47,6 +51,11 @@ final class StateWatcher extends BodyIndexUpdater {
     @Override
     public void ended(String queue, long fromId, long toId) {
         outcomes.onEnded(queue, fromId, toId);
+    }
+
+    @Override
+    public void configured(Command.Configure command, @Nullable Settings previous) {
+        settings.onConfigured(command, previous);
     }
 
     @Override
@@ -61,7 +70,7 @@ final class StateWatcher extends BodyIndexUpdater {
 
     @Override
     public void stats(ReplicatedQueueStats now) {
-        ReplicatedQueueStats before = table.put(now);
+        ReplicatedQueueStats before = put(now);
         headerSizes.onChanged(before, now);
         if (before == null
                 || !before.topic().hasSubscribersOf(now.topic())
@@ -86,18 +95,30 @@ final class StateWatcher extends BodyIndexUpdater {
         takes.reset(all);
         outcomes.onReplaced();
         outcomes.wake(state);
-        all.forEach(table::put);
+        all.forEach(this::put);
         Set<String> names = all.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet());
         table.all().stream()
                 .map(ReplicatedQueueStats::name)
                 .filter(name -> !names.contains(name))
-                .forEach(table::remove);
+                .forEach(this::remove);
+        settings.publish();
         for (ReplicatedQueueStats f : all) {
             if (f.depth() > 0) {
                 events.messagesAvailable(f.name());
             }
         }
         events.queuesChanged();
+    }
+
+    private @Nullable ReplicatedQueueStats put(ReplicatedQueueStats now) {
+        ReplicatedQueueStats before = table.put(now);
+        settings.onStats(before, now);
+        return before;
+    }
+
+    private void remove(String queue) {
+        table.remove(queue);
+        settings.onDeleted(queue);
     }
 
     @Nullable

@@ -118,6 +118,13 @@ public final class SettingValues {
         return changed;
     }
 
+    /** Returns the numbers of all settings that users can change. */
+    public static Map<Setting, Long> numbers(Settings settings) {
+        Map<Setting, Long> all = new EnumMap<>(Setting.class);
+        QueueSetting.ALL.forEach(setting -> setting.stored().forEach(number -> all.put(number, settings.get(number))));
+        return all;
+    }
+
     /** Returns the new dead-letter queue: null if it is unchanged, and empty if it is removed. */
     public static @Nullable String changedDeadLetterQueue(Settings before, Settings after) {
         return Objects.equals(before.deadLetterQueue(), after.deadLetterQueue())

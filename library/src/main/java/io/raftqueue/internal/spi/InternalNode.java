@@ -3,6 +3,7 @@ package io.raftqueue.internal.spi;
 import io.raftqueue.Handler;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.NodeListener;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -78,6 +79,21 @@ public interface InternalNode extends RaftNode {
 
     /** Returns an MBean for each JGroups protocol that carries the node's messages, by the protocol's name. */
     Map<String, Object> protocolBeans();
+
+    /**
+     * Runs {@code action} on a thread of its own after a queue was created or deleted. A member learns of that from the
+     * notifications of its {@code ReplicatedStateMachine}. Returns what stops the watch.
+     */
+    default Runnable watchQueues(Runnable action) {
+        var listener = new NodeListener() {
+            @Override
+            public void queuesChanged() {
+                action.run();
+            }
+        };
+        addListener(listener);
+        return () -> removeListener(listener);
+    }
 
     /** Propagates traces with these hooks from now on, unless the builder was given others. */
     void defaultTracing(Tracing tracing);

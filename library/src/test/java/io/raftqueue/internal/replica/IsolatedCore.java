@@ -130,6 +130,7 @@ public final class IsolatedCore {
                         membersChanged++;
                     }
                 },
+                changes -> {},
                 new HeapBudget(1L << 40));
     }
 

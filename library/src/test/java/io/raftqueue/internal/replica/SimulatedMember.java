@@ -5,6 +5,7 @@ import io.raftqueue.Role;
 import io.raftqueue.internal.backend.OpenCall;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
@@ -26,6 +27,7 @@ import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -92,6 +94,10 @@ final class SimulatedMember extends NoOpEvents {
     LeaderSearch search;
 
     boolean up;
+
+    /** See {@link Environment#queueMap}. */
+    Consumer<Map<String, Settings>> queueMap = changes -> {};
+
     /** Whether the data directory has been opened before. */
     private boolean startedBefore;
 
@@ -267,6 +273,7 @@ final class SimulatedMember extends NoOpEvents {
                 this::nanoTime,
                 this::wallMillis,
                 this,
+                changes -> queueMap.accept(changes),
                 new HeapBudget(heapBytes)));
         up = true;
         startedBefore = true;

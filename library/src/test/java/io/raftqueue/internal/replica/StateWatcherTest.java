@@ -59,7 +59,8 @@ class StateWatcherTest {
             scenario.awaitResult(scenario.submit(leader, new Command.Send(queue, body), 60));
         }
         Reader reader = new Reader();
-        StateWatcher stored = new StateWatcher(leader.core.log, reader, leader.core.takes);
+        StateWatcher stored =
+                new StateWatcher(leader.core.log, reader, leader.core.takes, new SettingsChanges(changes -> {}));
         stored.reset(leader.core.state());
         depths.clear();
         reader.stored = stored;
@@ -78,7 +79,8 @@ class StateWatcherTest {
                         full.add(queue);
                     }
                 },
-                scenario.leader().core.takes);
+                scenario.leader().core.takes,
+                new SettingsChanges(changes -> {}));
         QueueState state = new QueueState();
         MessageBody body = new MessageBody(new byte[8], "", Map.of(), 0, null);
         List<Command> commands = new ArrayList<>(List.of(

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 @MBean(description = "jgroups-raft's replication, hardened by RaftQueue")
 public final class HardenedRaft extends NodeRaft {
 
-    private final QueueStateMachine queues = new QueueStateMachine(this);
+    final QueueStateMachine queues = new QueueStateMachine(this);
     private final Map<UUID, Address> addresses = new HashMap<>();
 
     /** The last index that this leader has sent to each follower, to tell resends from first sends. */

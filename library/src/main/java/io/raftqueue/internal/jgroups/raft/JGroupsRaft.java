@@ -16,7 +16,6 @@ import java.util.function.Consumer;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.AppendResult;
 import org.jgroups.protocols.raft.Leader;
-import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.util.CommitTable;
 import org.jgroups.stack.Protocol;
 import org.jspecify.annotations.Nullable;
@@ -60,11 +59,11 @@ public final class JGroupsRaft implements RaftEngine, RaftEngine.Factory {
         return raft;
     }
 
-    /** Returns the handle for a channel whose stack has the {@link #protocols}. */
-    public RaftHandle attach(JChannel channel, HostNode node, SegmentedLog log, Path directory) {
+    /** Returns the state machine for a channel whose stack has the {@link #protocols}. */
+    public ReplicatedQueues attach(JChannel channel, HostNode node, SegmentedLog log, Path directory) {
         Addresses.printAsIds();
         raft.attach(node, log, directory);
-        return new RaftHandle(channel, raft.stateMachine());
+        return new ReplicatedQueues(channel, raft);
     }
 
     @Override

@@ -97,8 +97,11 @@ public abstract class NodeRaft extends RAFT {
 
     /** Accepts only the node's own, which a {@code RaftHandle} sets when it is created. */
     @Override
+    @SuppressWarnings("ReferenceEquality") // equals compares the maps, which are the same on another member
     public RAFT stateMachine(StateMachine machine) {
-        if (!state_machine.equals(machine)) {
+        if (state_machine instanceof QueueStateMachine && machine instanceof ReplicatedQueues) {
+            state_machine = machine;
+        } else if (state_machine != machine) {
             throw new UnsupportedOperationException("a node has its own state machine: its queues");
         }
         return this;

@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
-/** The queues as the {@code StateMachine} to which {@code RAFT} applies its entries. */
+/**
+ * Runs the commands of the queues for {@link ReplicatedQueues}. A simulated node has no channel, so its {@code RAFT} applies
+ * entries to this class directly.
+ */
 final class QueueStateMachine implements StateMachine {
 
     private final HardenedRaft raft;

@@ -3,7 +3,7 @@
  * in .github/UPSTREAM-DEFECTS.md. Comments call the superclass's behavior "the original".
  *
  * <p>Read {@code JGroupsRaft}, the entry point, then {@code HardenedElection}, {@code HardenedRaft} and
- * {@code HardenedFollower}. {@code WritableLog} is their {@code Log}, {@code QueueStateMachine} their
+ * {@code HardenedFollower}. {@code WritableLog} is their {@code Log}, {@code ReplicatedQueues} their
  * {@code StateMachine}, and {@code RaftLink} marshals their messages. {@code NodeRaft}, {@code ReadOnlyLog} and
  * {@code AppliedState} are what applications see through a {@code RaftHandle}.
  *

@@ -191,6 +191,7 @@ final class ReplicaStack {
                     clock::nanoTime,
                     clock::currentTimeMillis,
                     events,
+                    channel::updateQueues,
                     heap));
             undo.add(core::releaseHeap);
             network.deliverTo(core.inbox());

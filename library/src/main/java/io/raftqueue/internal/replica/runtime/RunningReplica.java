@@ -16,6 +16,7 @@ import io.raftqueue.internal.backend.EarlyLeases;
 import io.raftqueue.internal.backend.HeaderSizes;
 import io.raftqueue.internal.backend.JoinedAcks;
 import io.raftqueue.internal.backend.OpenCall;
+import io.raftqueue.internal.backend.QueueMap;
 import io.raftqueue.internal.backend.Waiters;
 import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.command.Command;
@@ -361,6 +362,11 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         return stack.channel.unwrap(type, callbacks);
+    }
+
+    @Override
+    public QueueMap queueMap() {
+        return stack.channel.queueMap();
     }
 
     @Override
