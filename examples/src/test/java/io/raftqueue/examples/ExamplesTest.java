@@ -137,6 +137,20 @@ class ExamplesTest {
 
     @Test
     @Tag("slow")
+    void workersSayWhatTheyDo() throws Exception {
+        Process workers = workers();
+        try {
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(directory.resolve("printed"))
+                            .content()
+                            .contains("waiting for orders", "shipped A-1", "shipped A-3"));
+        } finally {
+            workers.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void killedWorkersLoseNoOrder() throws Exception {
         List<String> orders = sendOrders(5_000, Duration.ofSeconds(2));
         for (int i = 0; i < 2; i++) {

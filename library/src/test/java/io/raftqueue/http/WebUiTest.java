@@ -152,7 +152,7 @@ class WebUiTest {
         Objects.requireNonNull(queue.leaseAsync(Duration.ofSeconds(10)).join()).reject(error);
     }
 
-    /** Runs first, on the empty cluster. Its screenshot is the one in the README: copy it to server-launcher/docs. */
+    /** Runs first, on the empty cluster. Its screenshot is the one in the manual: copy it to server-launcher/docs. */
     @Test
     @Order(1)
     void overviewShowsMembersAndQueues() {

@@ -43,15 +43,21 @@ class LinksTest {
     }
 
     @Test
-    void readmeIsShortAndLinksEveryPage() throws Exception {
-        Page first = Page.of("README.md");
-        assertThat(first.lines()).hasSizeLessThanOrEqualTo(200);
-        assertThat(first.links().stream()
-                        .map(link -> link.target().replaceFirst("#.*", ""))
-                        .toList())
+    void readmeIsShort() throws Exception {
+        assertThat(Page.of("README.md").lines()).hasSizeLessThanOrEqualTo(200);
+    }
+
+    @Test
+    void indexLinksEveryPage() throws Exception {
+        Page index = Page.of("library/docs/README.md");
+
+        assertThat(index.links())
+                .map(link -> index.file()
+                        .resolveSibling(link.target().replaceFirst("#.*", ""))
+                        .normalize())
                 .containsAll(Page.all().stream()
-                        .map(Page::toString)
-                        .filter(page -> !page.equals("README.md"))
+                        .map(Page::file)
+                        .filter(page -> !page.equals(index.file()) && !page.equals(Page.ROOT.resolve("README.md")))
                         .toList());
     }
 }

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.tools.attach.VirtualMachine;
+import io.raftqueue.jmx.MemberRow;
+import io.raftqueue.jmx.NodeMXBean;
 import io.raftqueue.jmx.QueueMXBean;
+import io.raftqueue.pages.FreeAddresses;
 import io.raftqueue.pages.Page;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import javax.management.JMX;
 import javax.management.ObjectName;
@@ -32,11 +36,11 @@ class EmbeddedTutorialIT {
     Path directory;
 
     private Page page;
-    private Process program;
+    private final List<Process> programs = new ArrayList<>();
 
     @AfterEach
     void kill() throws InterruptedException {
-        if (program != null) {
+        for (Process program : programs) {
             program.destroyForcibly().waitFor();
         }
     }
@@ -73,17 +77,58 @@ class EmbeddedTutorialIT {
             queue.changeSetting("paused", "false");
             awaitOutput("shipped A-4", "shipped A-1");
         }
+        kill();
+
+        growIntoCluster(orders.get(3));
+    }
+
+    private void growIntoCluster(String order) throws Exception {
+        var addresses = new FreeAddresses();
+        Path source = directory.resolve("Shop.java");
+        Files.writeString(
+                source,
+                Files.readString(source)
+                        .replaceFirst(
+                                ".*standalone.*",
+                                addresses.free(page.blocks("java").get(1).text())));
+        programs.clear();
+        for (String command :
+                addresses.free(page.blocks("bash").get(1).text()).lines().toList()) {
+            start(command);
+            try (JMXConnector console = attach()) {
+                QueueMXBean queue = queue(console);
+                await().atMost(TIMEOUT).until(() -> queue.getDead() == 1);
+            }
+        }
+        try (JMXConnector console = attach()) {
+            NodeMXBean node = JMX.newMXBeanProxy(
+                    console.getMBeanServerConnection(),
+                    new ObjectName("io.raftqueue:type=Node,node=node03"),
+                    NodeMXBean.class);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(node.getMembers())
+                            .filteredOn(MemberRow::voter)
+                            .hasSize(3));
+            programs.get(0).destroyForcibly().waitFor();
+            queue(console).send(order);
+            awaitOutput("shipped A-5");
+        }
     }
 
     private void start() throws Exception {
-        var builder = new ProcessBuilder(
-                        "sh", "-c", "exec " + page.blocks("bash").get(0).text())
+        Files.deleteIfExists(directory.resolve("output"));
+        start(page.blocks("bash").get(0).text());
+    }
+
+    private void start(String command) throws Exception {
+        var builder = new ProcessBuilder("sh", "-c", "exec " + command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("output").toFile());
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        directory.resolve("output").toFile()));
         builder.environment().put("PATH", System.getProperty("java.home") + "/bin");
         builder.environment().put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -Djava.rmi.server.hostname=localhost");
-        program = builder.start();
+        programs.add(builder.start());
     }
 
     private void awaitOutput(String... lines) {
@@ -94,7 +139,7 @@ class EmbeddedTutorialIT {
 
     @SuppressWarnings("BanJNDI") // the address comes from a local JVM
     private JMXConnector attach() throws Exception {
-        String pid = Long.toString(program.pid());
+        String pid = Long.toString(programs.get(programs.size() - 1).pid());
         await().atMost(TIMEOUT)
                 .until(() -> VirtualMachine.list().stream()
                         .anyMatch(
@@ -109,8 +154,11 @@ class EmbeddedTutorialIT {
 
     private static QueueMXBean queue(JMXConnector console) throws Exception {
         var server = console.getMBeanServerConnection();
-        var name = new ObjectName("io.raftqueue:type=Queue,node=node01,name=default");
-        await().atMost(TIMEOUT).until(() -> server.isRegistered(name));
+        var pattern = new ObjectName("io.raftqueue:type=Queue,node=*,name=default");
+        ObjectName name = await().atMost(TIMEOUT)
+                .until(() -> server.queryNames(pattern, null), names -> !names.isEmpty())
+                .iterator()
+                .next();
         return JMX.newMXBeanProxy(server, name, QueueMXBean.class);
     }
 }
