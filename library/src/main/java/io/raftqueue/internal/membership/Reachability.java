@@ -45,6 +45,11 @@ public final class Reachability {
                         .allMatch(f -> silentMillis(f, now) < TIMEOUT_MILLIS);
     }
 
+    /** Whether any message of this member has arrived since this node started. */
+    boolean hasHeardFrom(Member member, long now) {
+        return health.silenceNanos(member.incarnation(), now) >= 0;
+    }
+
     /** A new leader has no responses yet, so it counts from its election. */
     private long silentMillis(FollowerStatus follower, long now) {
         return follower.millisSinceContact() >= 0

@@ -78,12 +78,6 @@ final class VoterReports {
         return target > 0 ? Option.SET : target == 0 ? Option.UNSET : Option.UNKNOWN;
     }
 
-    /** Whether the member has reported, and has not announced its shutdown. */
-    boolean isStaying(UUID member) {
-        VoterReport report = reportOf(member);
-        return report != null && !report.closing();
-    }
-
     boolean isClosing(UUID member) {
         VoterReport report = reportOf(member);
         return report != null && report.closing();

@@ -194,11 +194,12 @@ public final class Voters {
                 && !members.members().stream().map(Member::incarnation).allMatch(reports::isClosing);
     }
 
-    /** A missing voter may only be paused, unless it has announced its shutdown, or has not reported since this member started. */
+    /** A missing voter may only be paused, unless it has announced its shutdown, or has been silent since this member started. */
     private boolean mayRegainMajority(long now) {
         Configuration members = Objects.requireNonNull(consensus.configuration(), "a member has a configuration");
         long mayRun = members.voters().stream()
-                .filter(voter -> describe(voter, now).live() || reports.isStaying(voter.incarnation()))
+                .filter(voter -> describe(voter, now).live()
+                        || (reachability.hasHeardFrom(voter, now) && !reports.isClosing(voter.incarnation())))
                 .count();
         return mayRun >= members.majority();
     }

@@ -7,6 +7,7 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.LeaderReport;
+import io.raftqueue.internal.net.PeerMessage.VoterReport;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -226,6 +227,30 @@ class RolloutScenariosTest {
         fleet.within(15, () -> blue.stream().noneMatch(member -> member.up));
 
         assertThat(fleet.voters()).containsExactlyInAnyOrder("node3", "node4", "node5");
+        fleet.checkMessages();
+    }
+
+    /** Reports are repeated only once a second, and a promotion does not wait for one. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    @Tag("heavy")
+    void blueWaitsForGreenThatPausesBeforeItsFirstReportArrives(int target) {
+        var fleet = new Fleet(1, target, false);
+        List<SimulatedMember> blue = fleet.running();
+        List<SimulatedMember> green = fleet.add(target);
+        fleet.scenario.network = (to, message) -> !(message instanceof VoterReport report) || report.closing();
+        fleet.within(30, () -> fleet.members().size() == 2 * target);
+        blue.forEach(fleet::signal);
+        fleet.within(30, () -> fleet.voters().size() > target);
+
+        green.forEach(member -> member.paused = true);
+        fleet.advance(6);
+        fleet.scenario.network = (to, message) -> true;
+        green.forEach(member -> member.paused = false);
+        fleet.within(15, () -> blue.stream().noneMatch(member -> member.up));
+
+        assertThat(fleet.voters())
+                .hasSameElementsAs(green.stream().map(member -> member.name).toList());
         fleet.checkMessages();
     }
 
