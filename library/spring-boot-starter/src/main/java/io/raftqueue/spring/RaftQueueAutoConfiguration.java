@@ -169,7 +169,7 @@ public class RaftQueueAutoConfiguration {
                 && provider instanceof RaftNode node
                 && InternalNode.behind(node) != null // a mock may have no status
                 && availability instanceof NodeAvailability own) {
-            own.follow(node);
+            own.follow(() -> node.status().ready() && !health.isSubscribing());
         }
         return new AvailabilityMonitor(context, availability, health, readiness);
     }

@@ -39,6 +39,8 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -288,15 +290,7 @@ class TopicListenerTest {
     @Test
     void readinessWaitsForTheSubscription() {
         var answer = new CompletableFuture<Void>();
-        MethodInterceptor gate = call -> {
-            if (call.getMethod().getName().equals("addSubscription")) {
-                answer.join();
-            }
-            return call.proceed();
-        };
-        MethodInterceptor gatedQueues = call -> call.getMethod().getName().equals("queue")
-                ? intercepted(RaftQueue.class, call.proceed(), gate)
-                : call.proceed();
+        MethodInterceptor gatedQueues = subscribingAfter(answer);
         var application = applications.start(
                 List.of(Billing.class, StarterOnly.class),
                 beans -> beans.getBeanFactory()
@@ -312,6 +306,43 @@ class TopicListenerTest {
 
         await().until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(subscriptions()).hasSize(1);
+    }
+
+    private static MethodInterceptor subscribingAfter(CompletableFuture<Void> answer) {
+        MethodInterceptor gate = call -> {
+            if (call.getMethod().getName().equals("addSubscription")) {
+                answer.join();
+            }
+            return call.proceed();
+        };
+        return call -> call.getMethod().getName().equals("queue")
+                ? intercepted(RaftQueue.class, call.proceed(), gate)
+                : call.proceed();
+    }
+
+    @Test
+    void aNodeIsNotReadyEvenForAMomentBeforeItHasSubscribed() throws InterruptedException {
+        node.awaitReady(Duration.ofSeconds(60));
+        var answer = new CompletableFuture<Void>();
+        try {
+            var application = applications.start(
+                    List.of(Billing.class, StarterOnly.class),
+                    beans -> beans.getBeanFactory()
+                            .registerSingleton("node", intercepted(RaftNode.class, node, subscribingAfter(answer))),
+                    "raftqueue.timeout=50ms");
+            var availability = application.getBean(ApplicationAvailabilityBean.class);
+            await().until(() -> availability.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+
+            // Only this listener gets the event, as if the monitor's turn had not come yet.
+            availability.onApplicationEvent(
+                    new AvailabilityChangeEvent<>(application, ReadinessState.ACCEPTING_TRAFFIC));
+            assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.REFUSING_TRAFFIC);
+
+            answer.complete(null);
+            await().until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+        } finally {
+            answer.complete(null);
+        }
     }
 
     /** The node stands for a cluster in a rolling upgrade, which serves everything but subscriptions. */
