@@ -10,9 +10,12 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Subscription;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.RawQueues;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.lang.management.ManagementFactory;
@@ -22,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -154,6 +158,35 @@ class ReplicatedStateMachineTest {
 
             assertThat(limitOf(queues(node).get("orders"))).isEqualTo("5");
             assertThat(queues.size()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void keyThatNoQueueCanHaveIsAbsent() throws Exception {
+        try (RaftNode node = RaftNode.temporary()) {
+            assertThat(queues(node).get("a b")).isNull();
+            assertThat(queues(node).remove("a b")).isNull();
+            assertThat(queues(node).allowDirtyReads(true).get("a b")).isNull();
+        }
+    }
+
+    @Test
+    void putKeepsSubscriptionsAndWhatOnlySqsSets() throws Exception {
+        try (RaftNode node = RaftNode.temporary()) {
+            RawQueues sqs = InternalNode.of(node).rawQueues();
+            sqs.create("a.fifo", new RawQueues.Change(Map.of(Setting.FIFO, 1L), null, Map.of("team", "a"), Set.of()))
+                    .join();
+            RaftQueue<String> topic = node.queue("events", PayloadCodec.string());
+            topic.addSubscription(Subscription.of("billing"));
+
+            for (String queue : List.of("a.fifo", "events", "billing")) {
+                assertThat(limitOf(queues(node).get(queue))).isEqualTo("0");
+                assertThat(limitOf(queues(node).put(queue, limit(5)))).isEqualTo("0");
+            }
+
+            assertThat(sqs.stats("a.fifo").settings().isFifo()).isTrue();
+            assertThat(sqs.stats("a.fifo").metadata().labels()).containsEntry("team", "a");
+            assertThat(topic.subscriptions()).hasSize(1);
         }
     }
 

@@ -90,13 +90,14 @@ public final class ReplicatedQueues extends ReplicatedStateMachine<Object, Objec
             throw new IllegalArgumentException(
                     "the key is " + typeOf(key) + ": it must be a queue's name, as a String");
         }
-        Name.checked("queue name", queue);
         Duration timeout = Duration.ofMillis(repl_timeout);
         if (command == PUT) {
-            Settings previous = node().replace(queue, texts(value), timeout);
+            Settings previous = node().replace(Name.checked("queue name", queue), texts(value), timeout);
             return previous == null ? null : new SettingsView(previous);
         } else if (command == REMOVE) {
-            node().delete(queue, timeout);
+            if (Name.isValid(queue)) { // any other key is absent
+                node().delete(queue, timeout);
+            }
             return null; // like the original
         }
         node().readBarrier(timeout);

@@ -170,6 +170,10 @@ class SharedChannelTest {
         cluster.queue(1).send("order");
         assertThat(cluster.queue(2).take()).isEqualTo("order");
         assertThat(maps.get(1).put("color", "green")).isEqualTo("red");
+        @SuppressWarnings("unchecked")
+        ReplicatedStateMachine<String, Object> queues = cluster.node(3).unwrap(ReplicatedStateMachine.class);
+        assertThat(queues.get("orders")).isNotNull();
+        assertThat(queues.get("color")).isNull();
 
         cluster.close();
         assertThat(maps.get(2).put("color", "blue")).isEqualTo("green");
