@@ -80,7 +80,8 @@ class ArchitectureTest {
     /** Each package, followed by what it may depend on besides itself, the JDK and annotations. */
     static Stream<Arguments> dependencyRules() {
         return Stream.of(
-                rule("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
+                rule("io.raftqueue.codec..", INTERNAL + "codec..", "com.fasterxml.jackson..", "org.slf4j.."),
+                rule(INTERNAL + "codec..", "com.fasterxml.jackson..", "org.slf4j.."),
                 rule(INTERNAL + "text.."),
                 rule(INTERNAL + "access..", API, PLATFORM, INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
                 rule(
@@ -292,6 +293,7 @@ class ArchitectureTest {
                         API,
                         INTERNAL + "lifecycle..",
                         "io.raftqueue.codec..",
+                        INTERNAL + "codec..",
                         INTERNAL + "spi..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",

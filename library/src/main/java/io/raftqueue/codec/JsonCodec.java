@@ -14,10 +14,13 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.LRUMap;
 import com.fasterxml.jackson.databind.util.LookupCache;
+import io.raftqueue.internal.codec.ReadCorrections;
+import io.raftqueue.internal.codec.RoundTripCheck;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.lang.reflect.Type;
 import java.util.Collections;
+import java.util.Locale;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,17 +30,18 @@ import org.jspecify.annotations.Nullable;
  * Encodes records and beans as JSON with Jackson, with content type {@code application/json}. Registers the Jackson
  * modules on the class path; {@code java.time} requires {@code jackson-datatype-jsr310}. Thread-safe.
  *
- * <p>All properties of a payload are serialized, even if the queue's type is a superclass or interface. The first
- * payload of each class is deserialized as a check when it is sent. If that fails, for example because the class has no
- * constructor that Jackson can use, a warning is logged once and the payloads are still sent.
+ * <p>All properties of a payload are serialized, even if the queue's type is a superclass or interface. A few
+ * payloads are deserialized as a check when they are sent: the first of each class, those in which a field first holds
+ * another value or class, and ever rarer samples. If that fails, or a field of the copy differs, a warning names the
+ * property once, and the payloads are still sent. Transient fields and those with {@code @JsonIgnore} are not compared.
  *
  * <p>Decoding ignores the content type, because many HTTP clients declare JSON as text. Unknown properties are ignored,
  * so an old consumer can read messages from a newer producer. Duplicate properties, trailing data and a JSON
  * {@code null} are errors. A custom {@link ObjectMapper} controls the handling of unknown and duplicate properties; the
- * other rules still apply.
+ * other rules still apply. A codec of {@code String} reads a {@code text/*} message that is not JSON as that text.
  *
  * <p>An {@code OffsetDateTime} keeps its offset. A {@code ZonedDateTime} is written with its offset but without its
- * zone id, so that other languages can parse it.
+ * zone id, so that other languages can parse it. A {@code java.sql.Date} keeps its day in every time zone.
  *
  * <p>This codec uses Jackson 2. A payload with a type or an annotation of Jackson 3 ({@code tools.jackson}) cannot be
  * encoded or decoded; use {@link PayloadCodec#of} with a Jackson 3 mapper.
@@ -58,12 +62,22 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
 
     private final JsonWriters writers;
     private final ObjectReader reader;
+    private final Jackson2Mapper mapper;
+    private final RoundTripCheck roundTrip;
+
+    /** Cached, because each remembers what it has checked and reported. */
+    private final Map<Type, PayloadCodec<?>> resultCodecs = new ConcurrentHashMap<>();
 
     private JsonCodec(ObjectMapper mapper, Type payloadType, boolean custom) {
         this.customMapper = custom ? mapper : null;
         JavaType type = mapper.constructType(payloadType);
-        this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-        this.writers = new JsonWriters(mapper, type, this::read);
+        ObjectMapper corrected = custom ? ReadCorrections.copyOf(mapper) : mapper;
+        this.reader = corrected.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        // The corrections must not change which writer is chosen, and with it the bytes.
+        ObjectReader uncorrected = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        this.writers = new JsonWriters(mapper, type, json -> read(uncorrected, json));
+        this.mapper = new Jackson2Mapper(corrected);
+        this.roundTrip = new RoundTripCheck(payloadType, this.mapper);
     }
 
     /** Returns a codec for a class, using the default mapper. Such codecs are cached, so repeating the call is cheap. */
@@ -98,9 +112,28 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
      * @since 0.6.0
      */
     public <R> PayloadCodec<R> forResults(TypeReference<R> type) {
-        return customMapper == null
-                ? of(type)
-                : new JsonResultCodec<>(of(type), new JsonCodec<>(customMapper, type.getType(), true));
+        return forResults(type.getClass().getClassLoader(), type.getType());
+    }
+
+    @SuppressWarnings("unchecked") // the key is the result type
+    private <R> PayloadCodec<R> forResults(@Nullable ClassLoader loader, Type type) {
+        if (customMapper == null) {
+            return withDefaultMapper(loader, type);
+        }
+        PayloadCodec<?> codec = resultCodecs.get(type);
+        if (codec == null) {
+            codec = new JsonResultCodec<R>(
+                    type,
+                    withDefaultMapper(loader, type),
+                    new JsonCodec<>(customMapper, type, true),
+                    other -> forResults(loader, other));
+            resultCodecs.put(type, codec);
+        }
+        return (PayloadCodec<R>) codec;
+    }
+
+    Jackson2Mapper mapper() {
+        return mapper;
     }
 
     ObjectReader reader() {
@@ -140,6 +173,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
                 .annotationIntrospector(new JacksonAnnotationIntrospector())
                 .addModules(ObjectMapper.findModules(loader))
                 .addModule(Jackson3Guard.module())
+                .addModule(ReadCorrections.module())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
@@ -149,23 +183,34 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
 
     @Override
     public EncodedPayload encode(T value) throws IOException {
+        EncodedPayload encoded = encodeUnchecked(value);
+        roundTrip.check(value, encoded.bytes());
+        return encoded;
+    }
+
+    EncodedPayload encodeUnchecked(T value) throws IOException {
         return new EncodedPayload(writers.write(value), CONTENT_TYPE);
     }
 
     @Override
+    @SuppressWarnings("unchecked") // the type has been compared
     public T decode(EncodedMessage message) throws IOException {
         try {
-            return read(message.payload());
+            return read(reader, message.payload());
         } catch (IOException e) {
-            throw message.contentType().contains("json")
-                    ? e
-                    : new IOException(
-                            "its content type is " + message.contentType() + ", and it is not JSON: " + e.getMessage(),
-                            e);
+            String contentType = message.contentType().toLowerCase(Locale.ROOT);
+            if (contentType.contains("json")) {
+                throw e;
+            }
+            if (reader.getValueType().hasRawClass(String.class) && contentType.startsWith("text/")) {
+                return (T) StringCodec.INSTANCE.decode(message);
+            }
+            throw new IOException(
+                    "its content type is " + message.contentType() + ", and it is not JSON: " + e.getMessage(), e);
         }
     }
 
-    private T read(byte[] json) throws IOException {
+    private T read(ObjectReader reader, byte[] json) throws IOException {
         T value = reader.readValue(json);
         if (value == null) {
             throw new IOException("it is a JSON null, which is not a valid payload");

@@ -6,21 +6,64 @@ import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import io.raftqueue.internal.codec.RoundTripCheck;
 import java.io.IOException;
+import java.lang.reflect.Type;
+import java.time.Instant;
+import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link JsonCodec#forResults}. Release 0.5.0 writes and reads all results with the default mapper, so the
  * application's mapper is used only where the default one fails or loses content.
  */
-record JsonResultCodec<R>(JsonCodec<R> standard, JsonCodec<R> custom) implements PayloadCodec<R> {
+final class JsonResultCodec<R> implements PayloadCodec<R> {
+    private final JsonCodec<R> standard;
+    private final JsonCodec<R> custom;
+    private final RoundTripCheck roundTrip;
+
+    JsonResultCodec(Type type, JsonCodec<R> standard, JsonCodec<R> custom, Function<Type, PayloadCodec<?>> readers) {
+        this.standard = standard;
+        this.custom = custom;
+        this.roundTrip = new RoundTripCheck(type, new RoundTripCheck.Mapper() {
+            @Override
+            public byte[] write(Object value) throws IOException {
+                try {
+                    return standard.mapper().write(value);
+                } catch (IOException needsCustomMapper) {
+                    return custom.mapper().write(value);
+                }
+            }
+
+            @Override
+            public Object read(byte[] json, Type as) throws Exception {
+                return readers.apply(as)
+                        .decode(new EncodedMessage(0, json, "application/json", Map.of(), Instant.EPOCH, null));
+            }
+
+            @Override
+            public @Nullable Class<?> mixIn(Class<?> target) {
+                return custom.mapper().mixIn(target);
+            }
+
+            @Override
+            public String describe(Throwable failure) {
+                return custom.mapper().describe(failure);
+            }
+        });
+    }
+
     @Override
     public EncodedPayload encode(R value) throws IOException {
+        EncodedPayload encoded;
         try {
-            return standard.encode(value);
+            encoded = standard.encodeUnchecked(value);
         } catch (IOException needsCustomMapper) {
-            return custom.encode(value);
+            encoded = custom.encodeUnchecked(value);
         }
+        roundTrip.check(value, encoded.bytes());
+        return encoded;
     }
 
     @Override

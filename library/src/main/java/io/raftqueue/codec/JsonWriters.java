@@ -43,10 +43,7 @@ final class JsonWriters {
         Class<?> runtimeClass = value.getClass();
         ObjectWriter declaredWriter = mapper.writerFor(type);
         if (writesAll(runtimeClass)) {
-            Trial trial = trial(declaredWriter, value);
-            if (trial.written() && trial.problem() != null) {
-                warnUnreadable(runtimeClass, trial.problem());
-            }
+
             return declaredWriter;
         }
         ObjectWriter runtimeWriter = mapper.writer();
@@ -63,16 +60,8 @@ final class JsonWriters {
                     runtimeTrial.problem());
             return declaredWriter;
         }
-        warnUnreadable(runtimeClass, runtimeTrial.problem());
-        return runtimeWriter;
-    }
 
-    private void warnUnreadable(Class<?> runtimeClass, @Nullable String problem) {
-        LOG.warn(
-                "payloads of {} are sent, but a queue of {} cannot read them back: {}",
-                runtimeClass.getName(),
-                type.toCanonical(),
-                problem);
+        return runtimeWriter;
     }
 
     /** Whether a writer for the declared type writes all properties of this class. */
@@ -102,8 +91,7 @@ final class JsonWriters {
             if (!written && Jackson3Guard.isRefusal(e)) {
                 throw e; // falling back to the declared type would drop the content
             }
-            String message = String.valueOf(e.getMessage());
-            return new Trial(written, message.lines().findFirst().orElse(message));
+            return new Trial(written, new Jackson2Mapper(mapper).describe(e));
         }
     }
 }

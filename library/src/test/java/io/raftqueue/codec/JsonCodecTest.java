@@ -1,6 +1,7 @@
 package io.raftqueue.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -10,9 +11,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.raftqueue.internal.codec.ReadCorrections;
 import java.math.BigInteger;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -20,9 +23,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -139,7 +145,7 @@ class JsonCodecTest {
     @Test
     void allPropertiesOfTheRuntimeClassAreSent() throws Exception {
         assertThat(json(JsonCodec.of(Order.class), new Express())).isEqualTo("{\"id\":\"A-1\",\"hours\":24}");
-        assertThat(logged()).isEmpty();
+        assertThat(logged()).singleElement().asString().contains("Express", "hours is lost");
         assertThat(json(JsonCodec.of(Event.class), new Placed("A-1", 990))).contains("\"cents\":990");
         assertThat(roundTrip(JsonCodec.of(Shape.class), new Circle(3))).isEqualTo(new Circle(3));
     }
@@ -164,7 +170,109 @@ class JsonCodecTest {
         JsonCodec<Order> strict = JsonCodec.of(Order.class, new ObjectMapper());
         assertThat(roundTrip(strict, new Express()).id).isEqualTo("A-1");
         assertThat(json(JsonCodec.of(Order.class), new Broken())).isEqualTo("{\"id\":\"A-1\"}");
-        assertThat(logged()).hasSize(2).allMatch(line -> line.contains("with the properties of"));
+        assertThat(logged())
+                .hasSize(4)
+                .filteredOn(line -> line.contains("with the properties of"))
+                .hasSize(2);
+        assertThat(logged().get(1)).contains("hours is lost");
+    }
+
+    private static String decodeText(String text, String contentType) throws Exception {
+        return JsonCodec.of(String.class)
+                .decode(new EncodedMessage(
+                        1, text.getBytes(StandardCharsets.ISO_8859_1), contentType, Map.of(), Instant.EPOCH, null));
+    }
+
+    @Test
+    void textThatIsNotJsonIsTheString() throws Exception {
+        for (String text : List.of("hello", "", "null", "42", "3 apples", "{\"a\":1}", "\"Hi\", she said", "Müller")) {
+            assertThat(decodeText(text, "Text/plain; charset=iso-8859-1")).isEqualTo(text);
+        }
+        assertThat(decodeText("\"hello\"", "text/plain")).isEqualTo("hello");
+        for (String type : List.of("application/json", "text/json", "image/png")) {
+            assertThatIOException().isThrownBy(() -> decodeText("hello", type));
+        }
+        assertThatIOException().isThrownBy(() -> decodeText("Müller", "text/plain; charset=utf-8"));
+    }
+
+    static class Account {
+        private boolean isActive = true;
+        public List<Order> orders = List.of();
+
+        public boolean isActive() {
+            return isActive;
+        }
+    }
+
+    @Test
+    void earlierPayloadsHideNoDifference() throws Exception {
+        JsonCodec<Account> codec = JsonCodec.of(Account.class);
+        var account = new Account();
+        for (int i = 0; i < 300; i++) {
+            account.orders = new ArrayList<>(Collections.nCopies(i / 100, new Order()));
+            json(codec, account);
+        }
+        assertThat(logged()).isEmpty();
+        account.isActive = false;
+        json(codec, account);
+        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        account.orders.set(1, new Express());
+        json(codec, account);
+        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+        for (int i = 0; i < 300; i++) {
+            json(codec, account);
+        }
+        assertThat(logged()).hasSize(2);
+    }
+
+    @Test
+    void aBusySenderIsStillWarned() throws Exception {
+        JsonCodec<Account> codec = JsonCodec.of(
+                Account.class, new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+        var account = new Account();
+        account.orders = List.of(new Order());
+        for (int i = 0; i < 21_000; i++) {
+            json(codec, account);
+        }
+        account.isActive = false;
+        json(codec, account);
+        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        account.orders = List.of(new Express());
+        for (int i = 0; i < 31; i++) {
+            json(codec, account);
+        }
+        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+    }
+
+    record Counted(int number, boolean constant, Map<String, String> labels) {
+        static final AtomicInteger CREATED = new AtomicInteger();
+
+        Counted {
+            CREATED.incrementAndGet();
+        }
+    }
+
+    @Test
+    void fewPayloadsAreDecodedByTheirSender() throws Exception {
+        JsonCodec<Counted> codec = JsonCodec.of(Counted.class, new ObjectMapper());
+        for (int i = 0; i < 1_000; i++) {
+            var value = new Counted(i, false, Map.of("key" + i, "value" + i));
+            json(codec, value);
+            json(codec.forResults(new TypeReference<Object>() {}), value);
+        }
+        assertThat(Counted.CREATED.get() - 1_000)
+                .as("two codecs, at each power of two")
+                .isEqualTo(20);
+    }
+
+    @Test
+    void aMapperThatChangedSinceAnEarlierCodecIsCopiedAgain() {
+        var mapper = new ObjectMapper();
+        ObjectMapper first = ReadCorrections.copyOf(mapper);
+        assertThat(ReadCorrections.copyOf(mapper)).isSameAs(first);
+        mapper.findAndRegisterModules();
+        assertThat(ReadCorrections.copyOf(mapper).getRegisteredModuleIds())
+                .containsAll(mapper.getRegisteredModuleIds());
     }
 
     @Test

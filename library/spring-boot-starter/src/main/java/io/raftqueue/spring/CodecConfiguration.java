@@ -6,10 +6,13 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.JsonCodec;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.node.PayloadTypes;
+import io.raftqueue.internal.codec.PayloadTypes;
+import io.raftqueue.internal.codec.RoundTripCheck;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,9 +20,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The default codecs, with the application's mapper. {@link Jackson3} is imported first, so it takes precedence. */
@@ -48,7 +53,42 @@ final class CodecConfiguration {
         private static PayloadCodec<Object> codec(JsonMapper mapper, Type type, ObjectWriter writer) {
             ObjectReader reader =
                     mapper.readerFor(mapper.constructType(type)).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-            return PayloadCodec.of("application/json", writer::writeValueAsBytes, reader::readValue);
+            var roundTrip = new RoundTripCheck(type, new Jackson3Mapper(mapper));
+            PayloadCodec.Encoder<Object> encoder = value -> {
+                byte[] json = writer.writeValueAsBytes(value);
+                roundTrip.check(value, json);
+                return json;
+            };
+            return PayloadCodec.of("application/json", encoder, reader::readValue);
+        }
+    }
+
+    private record Jackson3Mapper(JsonMapper mapper) implements RoundTripCheck.Mapper {
+        @Override
+        public byte[] write(Object value) {
+            return mapper.writeValueAsBytes(value);
+        }
+
+        @Override
+        public @Nullable Object read(byte[] json, Type type) {
+            return mapper.readValue(json, mapper.constructType(type));
+        }
+
+        @Override
+        public @Nullable Class<?> mixIn(Class<?> type) {
+            return mapper.serializationConfig().findMixInClassFor(type);
+        }
+
+        @Override
+        public String describe(Throwable failure) {
+            if (!(failure instanceof JacksonException mapping)) {
+                return failure.getClass().getName();
+            }
+            String path = mapping.getPath().stream()
+                    .filter(step -> step.getPropertyName() != null && !(step.from() instanceof Map))
+                    .map(JacksonException.Reference::getPropertyName)
+                    .collect(Collectors.joining("."));
+            return RoundTripCheck.describe(failure, path, failure instanceof InvalidDefinitionException);
         }
     }
 
@@ -81,7 +121,7 @@ final class CodecConfiguration {
         return type -> codecs.computeIfAbsent(
                 type,
                 absent -> absent instanceof Class<?> raw && raw.getTypeParameters().length > 0
-                        ? new ErasedCodec(json.codecFor(raw), exact, types)
+                        ? new ErasedCodec(json.codecFor(PayloadTypes.erased(raw)), exact, types)
                         : json.codecFor(absent));
     }
 

@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.raftqueue.codec.JsonCodec;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.codec.PayloadTypes;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.spi.ResultCodecs;
 import java.lang.reflect.Type;

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.node;
+package io.raftqueue.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.Field;
@@ -43,6 +43,11 @@ public final class PayloadTypes {
         return parameterized(List.of(payload), 0);
     }
 
+    /** Returns the type of a generic class whose arguments only the reader knows. Jackson treats it as the class. */
+    public static Type erased(Class<?> raw) {
+        return new Generic(raw, List.of());
+    }
+
     private @Nullable Type parameterized(List<Object> values, int depth) {
         Class<?> raw = rawClass(values.get(0));
         if (depth == MAX_DEPTH
@@ -66,7 +71,7 @@ public final class PayloadTypes {
                         .toList());
     }
 
-    private record Generic(Class<?> raw, List<Type> arguments) implements ParameterizedType {
+    record Generic(Class<?> raw, List<Type> arguments) implements ParameterizedType {
         @Override
         public Type[] getActualTypeArguments() {
             return arguments.toArray(Type[]::new);
@@ -150,18 +155,10 @@ public final class PayloadTypes {
                     if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
                             && !(field.getGenericType() instanceof Class)
                             && field.trySetAccessible()) {
-                        add(field.getGenericType(), read(field, value), depth);
+                        add(field.getGenericType(), PayloadFields.read(field, value), depth);
                     }
                 }
                 add(raw.getGenericSuperclass(), value, depth);
-            }
-        }
-
-        private static @Nullable Object read(Field field, Object owner) {
-            try {
-                return field.get(owner);
-            } catch (IllegalAccessException e) {
-                throw new IllegalStateException(field + " was made accessible, but cannot be read", e);
             }
         }
 
