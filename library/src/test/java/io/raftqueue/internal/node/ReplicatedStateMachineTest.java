@@ -162,10 +162,10 @@ class ReplicatedStateMachineTest {
     }
 
     @Test
-    void keyThatNoQueueCanHaveIsAbsent() throws Exception {
+    void invalidNameIsAbsentAndCannotBeRemoved() throws Exception {
         try (RaftNode node = RaftNode.temporary()) {
             assertThat(queues(node).get("a b")).isNull();
-            assertThat(queues(node).remove("a b")).isNull();
+            assertThatThrownBy(() -> queues(node).remove("a b")).hasMessageContaining("queue name");
             assertThat(queues(node).allowDirtyReads(true).get("a b")).isNull();
         }
     }

@@ -95,9 +95,7 @@ public final class ReplicatedQueues extends ReplicatedStateMachine<Object, Objec
             Settings previous = node().replace(Name.checked("queue name", queue), texts(value), timeout);
             return previous == null ? null : new SettingsView(previous);
         } else if (command == REMOVE) {
-            if (Name.isValid(queue)) { // any other key is absent
-                node().delete(queue, timeout);
-            }
+            node().delete(Name.checked("queue name", queue), timeout);
             return null; // like the original
         }
         node().readBarrier(timeout);
