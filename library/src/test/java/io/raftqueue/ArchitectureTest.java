@@ -50,6 +50,7 @@ class ArchitectureTest {
     private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
     private static final String DEAD_LETTERS = INTERNAL + "deadletter..";
+    private static final String HEALTH = INTERNAL + "health..";
     private static final String PLATFORM = INTERNAL + "platform..";
     private static final String TIME = INTERNAL + "time..";
 
@@ -69,6 +70,7 @@ class ArchitectureTest {
             "ReplicaStack awaitTermination",
             "OwnAddress SYSTEM",
             "Handoff poll",
+            "QueueDiagnostics now",
             "Supervisor sleep");
 
     /** Stands in for the constructors of {@link Thread}, so it is allowed wherever they would be. */
@@ -112,6 +114,15 @@ class ArchitectureTest {
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
                         "com.fasterxml.jackson..",
+                        "org.slf4j.."),
+                rule(
+                        HEALTH,
+                        API,
+                        "io.raftqueue.codec..",
+                        INTERNAL + "command..",
+                        INTERNAL + "settings..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
                         "org.slf4j.."),
                 rule(INTERNAL + "wire.."),
                 rule(TIME),
@@ -443,6 +454,7 @@ class ArchitectureTest {
                         "io.undertow.."),
                 rule(
                         HTTP + ".monitoring..",
+                        HEALTH,
                         API,
                         HTTP,
                         HTTP + ".auth..",
@@ -482,6 +494,7 @@ class ArchitectureTest {
                         "com.fasterxml.jackson.."),
                 rule(
                         HTTP + ".routes..",
+                        HEALTH,
                         DEAD_LETTERS,
                         TIME,
                         REMOTE,

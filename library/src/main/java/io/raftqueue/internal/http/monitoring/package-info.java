@@ -1,7 +1,4 @@
-/**
- * Monitoring: the Prometheus metrics, and the web UI's overview with its health issues and recent history. Reads the
- * status and samples of the messages of a node, and never changes them.
- */
+/** Monitoring: the Prometheus metrics, and the web UI's overview with its recent history. */
 @NullMarked
 package io.raftqueue.internal.http.monitoring;
 

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.routes;
 
+import io.raftqueue.internal.health.QueueDiagnostics;
 import io.raftqueue.internal.http.monitoring.Overview;
-import io.raftqueue.internal.http.monitoring.QueueDiagnostics;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.spi.ClientEndpoint;

@@ -12,6 +12,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.health.QueueDiagnostics;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.jmx.NodeBeans;
 import java.lang.management.ManagementFactory;

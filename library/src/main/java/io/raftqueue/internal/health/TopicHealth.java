@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.internal.command.QueueUsage;
@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** The topics among some queues, and the health issues of their subscribers. */
-final class TopicHealth {
+public final class TopicHealth {
     static final TopicHealth NONE = new TopicHealth();
 
     private static final int MAX_ISSUES = 5;
@@ -30,7 +30,7 @@ final class TopicHealth {
 
     private TopicHealth() {}
 
-    static TopicHealth of(InternalNode node, List<QueueStats> queues) {
+    public static TopicHealth of(InternalNode node, List<QueueStats> queues) {
         var topics = new TopicHealth();
         for (QueueStats queue : queues) {
             List<SubscriberReport> subscribers = node.subscribers(queue.name());
@@ -46,11 +46,11 @@ final class TopicHealth {
     }
 
     /** Returns none unless the queue is a topic. */
-    List<SubscriberReport> subscribers(QueueStats queue) {
+    public List<SubscriberReport> subscribers(QueueStats queue) {
         return byTopic.getOrDefault(queue.name(), List.of());
     }
 
-    boolean isTopic(QueueStats queue) {
+    public boolean isTopic(QueueStats queue) {
         return byTopic.containsKey(queue.name());
     }
 
@@ -94,7 +94,7 @@ final class TopicHealth {
     }
 
     /** Returns only the issues that no other member knows: those of the consumers that wait on this node. */
-    static List<HealthIssue> ofLocalConsumers(InternalNode node, List<QueueStats> queues) {
+    public static List<HealthIssue> ofLocalConsumers(InternalNode node, List<QueueStats> queues) {
         return queues.stream()
                 .map(QueueStats::name)
                 .filter(queue -> node.isTopic(queue) && node.hasWaitingConsumers(queue))

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.QueueStats;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Describes the health issues of queues. All queues with the same problem share one issue. */
-final class QueueHealth {
+public final class QueueHealth {
     /** The maximum number of queues named in an issue; those with the most messages come first. */
     private static final int MAX_NAMED = 3;
 
@@ -35,7 +35,7 @@ final class QueueHealth {
      * @param sendsRefused whether sends to a queue are refused for lack of heap
      * @param usage returns what a queue takes of the heap, which decides the remedy
      */
-    static List<HealthIssue> of(
+    public static List<HealthIssue> of(
             List<QueueStats> queues,
             Function<QueueStats, Duration> idleTime,
             Function<QueueStats, Diagnosis> diagnosis,
@@ -159,7 +159,7 @@ final class QueueHealth {
      * @param queues the queues that the caller may see
      * @param moved returns how many dead letters of a queue wait in its dead-letter queue, at most
      */
-    static List<HealthIssue> ofDeadLetterQueues(
+    public static List<HealthIssue> ofDeadLetterQueues(
             List<QueueStats> queues, ToLongFunction<QueueStats> moved, Function<String, @Nullable QueueStats> byName) {
         Map<String, List<QueueStats>> sources = queues.stream()
                 .filter(queue -> moved.applyAsLong(queue) > 0)
@@ -323,7 +323,7 @@ final class QueueHealth {
     }
 
     /** Whether a limit causes sends to be rejected. */
-    static boolean isFull(QueueStats queue) {
+    public static boolean isFull(QueueStats queue) {
         long maxMessages = queue.settings().maxMessages();
         long maxBytes = queue.settings().maxBytes();
         return (maxMessages > 0 && queue.depth() + queue.leased() + queue.delayed() >= maxMessages)

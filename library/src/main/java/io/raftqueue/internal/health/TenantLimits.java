@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.RateLimit;
 import io.raftqueue.internal.command.ReplicatedQueueStats;

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -8,12 +8,12 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.ErrorPattern;
+import io.raftqueue.internal.text.MessageSizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -180,7 +180,7 @@ public final class QueueDiagnostics {
     }
 
     /** Returns the latest diagnosis. Never blocks. */
-    Diagnosis of(QueueStats queue) {
+    public Diagnosis of(QueueStats queue) {
         Observed known = observed.get(queue.name());
         Diagnosis sampled = known == null ? Diagnosis.HEALTHY : known.diagnosis;
         String heldBackBy = limits.heldBackBy(queue);
@@ -192,7 +192,7 @@ public final class QueueDiagnostics {
     }
 
     /** Whether the queue has tenants, or limits for them. Never blocks. */
-    boolean usesTenants(QueueStats queue) {
+    public boolean usesTenants(QueueStats queue) {
         return statsWithTenants(queue) != null;
     }
 
@@ -407,7 +407,8 @@ public final class QueueDiagnostics {
         long[] bytes = {0};
         node.scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
             found.add(Sampled.of(message));
-            bytes[0] += MessageJson.bytes(message.message().payload());
+            EncodedMessage body = message.message().payload();
+            bytes[0] += body.payload().length + MessageSizes.headerBytes(body.contentType(), body.headers());
             return found.size() < limit && bytes[0] < SAMPLE_BYTES;
         });
         return found;

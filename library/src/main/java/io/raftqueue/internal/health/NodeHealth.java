@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Describes the health issues of a cluster's nodes, as seen by one of them. */
-final class NodeHealth {
+public final class NodeHealth {
     private static final int STALL_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
     private static final int MAX_LAG_ENTRIES = 10_000;
@@ -29,7 +29,7 @@ final class NodeHealth {
      *
      * @param backlogBytes the sum of all queues' bytes
      */
-    static List<HealthIssue> of(NodeStatus status, long backlogBytes) {
+    public static List<HealthIssue> of(NodeStatus status, long backlogBytes) {
         var issues = new NodeHealth(status);
         if (status.failed()) {
             issues.add(

@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.MessageState;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param unmovable why dead letters cannot be moved to the dead-letter queue, or null
  * @param tenants the limits that its tenants have reached
  */
-record Diagnosis(
+public record Diagnosis(
         @Nullable Blocker blocker,
         @Nullable Failures failures,
         @Nullable String heldBackBy,

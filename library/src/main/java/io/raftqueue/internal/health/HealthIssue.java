@@ -1,4 +1,4 @@
-package io.raftqueue.internal.http.monitoring;
+package io.raftqueue.internal.health;
 
 import io.raftqueue.internal.text.Shortage;
 import java.util.List;
@@ -13,13 +13,13 @@ import java.util.List;
  * @param queues the first few affected queues; empty if the issue concerns nodes
  * @param messageId the message of the first queue that causes it, or 0
  */
-record HealthIssue(
+public record HealthIssue(
         String kind, boolean critical, String description, String remedy, List<String> queues, long messageId) {
-    static HealthIssue ofNode(String kind, boolean critical, String description, String remedy) {
+    public static HealthIssue ofNode(String kind, boolean critical, String description, String remedy) {
         return new HealthIssue(kind, critical, description, remedy, List.of(), 0);
     }
 
-    static HealthIssue of(Shortage shortage) {
+    public static HealthIssue of(Shortage shortage) {
         return new HealthIssue(
                 shortage.kind(), shortage.refusing(), shortage.description(), shortage.remedy(), shortage.queues(), 0);
     }
