@@ -70,7 +70,7 @@ class ArchitectureTest {
             "ReplicaStack awaitTermination",
             "OwnAddress SYSTEM",
             "Handoff poll",
-            "QueueDiagnostics now",
+            "HealthMonitor SYSTEM",
             "Supervisor sleep");
 
     /** Stands in for the constructors of {@link Thread}, so it is allowed wherever they would be. */
@@ -117,6 +117,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         HEALTH,
+                        TIME,
                         API,
                         "io.raftqueue.codec..",
                         INTERNAL + "command..",
@@ -384,6 +385,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "member..",
+                        HEALTH,
                         DEAD_LETTERS,
                         API,
                         TIME,
@@ -416,6 +418,7 @@ class ArchitectureTest {
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),
                 rule(
                         "io.raftqueue.jmx..",
+                        HEALTH,
                         DEAD_LETTERS,
                         API,
                         HTTP + ".json..",

@@ -4,6 +4,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.NodeLoad;
 import io.raftqueue.internal.spi.RepairFigures;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeMXBean} on top of the public API. */
-record NodeBean(InternalNode node) implements NodeMXBean {
+record NodeBean(InternalNode node, HealthMonitor health) implements NodeMXBean {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private NodeStatus status() {
@@ -134,6 +135,16 @@ record NodeBean(InternalNode node) implements NodeMXBean {
     @Override
     public boolean isFailed() {
         return status().failed();
+    }
+
+    @Override
+    public String getActiveProblems() {
+        return ProblemText.of(health.all());
+    }
+
+    @Override
+    public List<String> getActiveProblemsWrapped() {
+        return ProblemText.lines(health.all());
     }
 
     @Override
@@ -402,7 +413,7 @@ record NodeBean(InternalNode node) implements NodeMXBean {
         if (queue.equals(DescribedBean.PREFILLED_TEXT) && node.queueStats(queue) == null) {
             throw new IllegalArgumentException("nothing was sent: the queue is still the console's placeholder");
         }
-        return new QueueBean(node, queue).send(payload);
+        return new QueueBean(node, health, queue).send(payload);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueChanges;
@@ -40,6 +41,8 @@ public final class NodeBeans implements AutoCloseable {
     private final InternalNode node;
     private final Registry registry = new Registry();
     private final NodeNotifications events;
+    private final HealthMonitor health;
+    private final ProblemNotifications problems;
     /** Registers the queue beans and samples their rates. */
     private final ScheduledExecutorService scheduler;
 
@@ -72,6 +75,9 @@ public final class NodeBeans implements AutoCloseable {
         this.node = node;
         this.events = new NodeNotifications(node.id(), node::voterStatus, this::queueFull);
         this.scheduler = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-jmx-" + node.id()));
+        this.health = HealthMonitor.of(node);
+        this.problems = new ProblemNotifications(node.id(), health, events.sender);
+        events.sender.onSubscription(problems::start);
     }
 
     /** Registers the beans of the node. A failure is logged as a warning, and does not affect the node. */
@@ -82,7 +88,7 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     private synchronized void open() {
-        var bean = new DescribedBean(new NodeBean(node), NodeMXBean.class, events.sender);
+        var bean = new DescribedBean(new NodeBean(node, health), NodeMXBean.class, events.sender);
         name = registry.register(bean, "io.raftqueue:type=Node,node=" + Registry.value(node.id()));
         if (name != null) {
             events.sender.setSource(name);
@@ -113,7 +119,7 @@ public final class NodeBeans implements AutoCloseable {
         }
     }
 
-    /** Registers and unregisters beans, and samples the rates of the queues that changed. */
+    /** Registers and unregisters beans, and samples the rates and the health of the queues that changed. */
     private synchronized void syncQueues() {
         syncScheduled.set(false); // clear first, because the code below may miss later changes
         if (closed || name == null) {
@@ -121,6 +127,7 @@ public final class NodeBeans implements AutoCloseable {
         }
         try {
             apply(node.queueChanges(version), name);
+            health.tick();
         } catch (RuntimeException
                 | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
             LOG.warn("could not update the queue beans; retrying in a second", e);
@@ -147,7 +154,7 @@ public final class NodeBeans implements AutoCloseable {
     @GuardedBy("this")
     private void registerQueue(String queue, String beanName) {
         var sender = new NotificationSender(queue, QUEUE_FULL);
-        var bean = new QueueBean(node, queue);
+        var bean = new QueueBean(node, health, queue);
         ObjectName registered = registry.register(new DescribedBean(bean, QueueMXBean.class, sender), beanName);
         if (registered != null) {
             sender.setSource(registered);
@@ -184,6 +191,7 @@ public final class NodeBeans implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
+        problems.close();
         scheduler.shutdownNow();
         node.removeListener(events);
         stopWatching.run();

@@ -27,7 +27,8 @@ public interface NodeMXBean {
         return Transport.DIRECT.toString();
     }
 
-    @Description("The older name of Transport: built-in for direct, jgroups-raft for jgroups. Both run jgroups-raft")
+    @Description(
+            "The transport's former name: built-in means direct, and jgroups-raft means jgroups. Every node runs jgroups-raft")
     default String getEngine() {
         return Engine.BUILT_IN.toString();
     }
@@ -75,7 +76,28 @@ public interface NodeMXBean {
     boolean isFailed();
 
     /**
-     * Returns a text for people, whose wording may change. Consoles sort by name, so they show it first.
+     * Returns a line for each problem, whose wording may change. Consoles sort by name, so they show it first.
+     *
+     * @since 0.8.0
+     */
+    @Description(
+            "Every current problem of this node, its cluster and its queues, with its remedy, the worst first; else empty")
+    default String getActiveProblems() {
+        return "";
+    }
+
+    /**
+     * Returns {@link #getActiveProblems} in short lines, because consoles cut a text at the width of its cell.
+     *
+     * @since 0.8.0
+     */
+    @Description("ActiveProblems in lines that fit the window: double-click the value")
+    default List<String> getActiveProblemsWrapped() {
+        return List.of();
+    }
+
+    /**
+     * Returns a text for people, whose wording may change.
      *
      * @since 0.6.0
      */

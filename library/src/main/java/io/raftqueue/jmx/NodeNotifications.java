@@ -34,6 +34,9 @@ final class NodeNotifications implements NodeListener {
                 NotificationSender.info("members", "The membership changed"),
                 NotificationSender.info("queue.full", "A send was rejected because a queue is at its limit"),
                 NotificationSender.info("disk", "The disk is nearly full, or has free space again"),
+                NotificationSender.info(
+                        "problem.began", "A problem of ActiveProblems began; the user data identifies it"),
+                NotificationSender.info("problem.ended", "The problem with this user data ended"),
                 NotificationSender.info("failed", "This node failed permanently"));
     }
 

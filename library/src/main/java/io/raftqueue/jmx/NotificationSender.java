@@ -4,7 +4,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import javax.management.MBeanNotificationInfo;
 import javax.management.Notification;
 import javax.management.NotificationBroadcasterSupport;
+import javax.management.NotificationFilter;
+import javax.management.NotificationListener;
 import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
 
 /** Emits the notifications of one bean; their types start with {@code io.raftqueue.}. */
 final class NotificationSender extends NotificationBroadcasterSupport {
@@ -12,6 +15,7 @@ final class NotificationSender extends NotificationBroadcasterSupport {
 
     private final AtomicLong sequence = new AtomicLong();
     private volatile Object source;
+    private volatile Runnable subscribed = () -> {};
 
     NotificationSender(Object source, MBeanNotificationInfo... infos) {
         super(infos);
@@ -26,8 +30,25 @@ final class NotificationSender extends NotificationBroadcasterSupport {
         source = bean;
     }
 
+    void onSubscription(Runnable action) {
+        subscribed = action;
+    }
+
+    @Override
+    public void addNotificationListener(
+            NotificationListener listener, @Nullable NotificationFilter filter, @Nullable Object handback) {
+        super.addNotificationListener(listener, filter, handback);
+        subscribed.run();
+    }
+
     void emit(String type, String message) {
-        sendNotification(new Notification(
-                PREFIX + type, source, sequence.incrementAndGet(), System.currentTimeMillis(), message));
+        emit(type, message, null);
+    }
+
+    void emit(String type, String message, @Nullable String userData) {
+        var notification = new Notification(
+                PREFIX + type, source, sequence.incrementAndGet(), System.currentTimeMillis(), message);
+        notification.setUserData(userData);
+        sendNotification(notification);
     }
 }

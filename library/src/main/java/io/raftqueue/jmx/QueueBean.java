@@ -13,10 +13,12 @@ import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.CurrentCaller;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.deadletter.ErrorGroups;
 import io.raftqueue.internal.deadletter.MovedDeadLetters;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.settings.Effects;
 import io.raftqueue.internal.settings.QueueDefinition;
@@ -52,12 +54,14 @@ final class QueueBean implements QueueMXBean {
     private static final Pattern NAME_SEPARATOR = Pattern.compile("[,;\\s]+");
 
     private final InternalNode node;
+    private final HealthMonitor health;
     private final String name;
     private final Rate sendRate = new Rate();
     private final Rate takeRate = new Rate();
     private final Rate ackRate = new Rate();
 
-    QueueBean(InternalNode node, String name) {
+    QueueBean(InternalNode node, HealthMonitor health, String name) {
+        this.health = health;
         this.node = node;
         this.name = name;
     }
@@ -79,6 +83,15 @@ final class QueueBean implements QueueMXBean {
     private long stat(ToLongFunction<QueueStats> getter) {
         QueueStats stats = node.queueStats(name);
         return stats == null ? 0 : getter.applyAsLong(stats);
+    }
+
+    @Override
+    public String getActiveProblems() {
+        QueueStats stats = node.queueStats(name);
+        return stats == null
+                ? ""
+                : ProblemText.of(health.ofQueue(
+                        stats, other -> CurrentCaller.visibleNames().roles().test(ClientRole.BROWSE, other)));
     }
 
     @Override

@@ -12,6 +12,16 @@ public interface QueueMXBean {
     @Description("The name of the queue, the same on every member")
     String getName();
 
+    /**
+     * Returns a line for each problem, whose wording may change.
+     *
+     * @since 0.8.0
+     */
+    @Description("Why the messages of this queue do not move, with the remedy; else empty")
+    default String getActiveProblems() {
+        return "";
+    }
+
     @Description("Messages available to the next take or lease")
     long getReady();
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.TestNodes;
-import io.raftqueue.internal.spi.InternalNode;
 import org.junit.jupiter.api.Test;
 
 /** A console cannot deserialize an exception of this library. */
@@ -12,7 +11,7 @@ class ConsoleErrorsTest {
     @Test
     void aRefusedRedriveThrowsAClassOfTheJdk() {
         try (RaftNode node = TestNodes.temporary()) {
-            var bean = new QueueBean(InternalNode.of(node), "deleted");
+            var bean = QueueBeans.of(node, "deleted");
 
             assertThatThrownBy(() -> bean.redrive(0))
                     .isExactlyInstanceOf(IllegalArgumentException.class)

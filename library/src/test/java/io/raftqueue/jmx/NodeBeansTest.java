@@ -216,7 +216,10 @@ class NodeBeansTest {
     void aChangeOfMembersIsNotifiedOnce() throws Exception {
         var notifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
-                new ObjectName(NODE), (notification, handback) -> notifications.add(notification), null, null);
+                new ObjectName(NODE),
+                (notification, handback) -> notifications.add(notification),
+                event -> !event.getType().startsWith("io.raftqueue.problem."),
+                null);
         NodeListener events = lone.replica.listener();
         events.membersChanged(lone.node.status().members());
         events.membersChanged(lone.node.status().members());
@@ -363,7 +366,10 @@ class NodeBeansTest {
     void eventsAreNotifications() throws Exception {
         var notifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
-                new ObjectName(NODE), (notification, handback) -> notifications.add(notification), null, null);
+                new ObjectName(NODE),
+                (notification, handback) -> notifications.add(notification),
+                event -> !event.getType().startsWith("io.raftqueue.problem."),
+                null);
         lone.node.configureQueue("orders", new io.raftqueue.QueueSettings(1, 0)).join();
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));

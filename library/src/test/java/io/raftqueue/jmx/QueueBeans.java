@@ -1,6 +1,7 @@
 package io.raftqueue.jmx;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.spi.InternalNode;
 
 /** Gives the tests of other packages the MBean of a queue, without the wait for its registration. */
@@ -8,6 +9,7 @@ public final class QueueBeans {
     private QueueBeans() {}
 
     public static QueueMXBean of(RaftNode node, String queue) {
-        return new QueueBean(InternalNode.of(node), queue);
+        InternalNode internal = InternalNode.of(node);
+        return new QueueBean(internal, HealthMonitor.of(internal), queue);
     }
 }

@@ -8,7 +8,6 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,7 @@ class RedriveBeanTest {
                 orders.send(payload);
                 orders.leaseAsync(WAIT).join().reject("no customer");
             }
-            var bean = new QueueBean(InternalNode.of(node), "orders");
+            var bean = QueueBeans.of(node, "orders");
             await().atMost(WAIT).until(() -> bean.getDeadMoved() == 2);
             assertThat(bean.browseDeadMoved(1))
                     .map(row -> row.payload() + ": " + row.error())

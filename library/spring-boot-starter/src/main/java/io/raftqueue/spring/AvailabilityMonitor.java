@@ -83,6 +83,7 @@ final class AvailabilityMonitor
             if (affectsReadiness) {
                 updateReadiness(health.check());
             }
+            health.sample();
         } catch (RuntimeException e) { // such as from an application's listener; it would cancel the schedule
             LOG.warn("the availability of the application was not updated", e);
         }

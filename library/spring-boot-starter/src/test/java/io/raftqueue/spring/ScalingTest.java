@@ -204,15 +204,17 @@ class ScalingTest {
         var first = start(1, 0, "raftqueue.bootstrap=true");
         QueueHealth health = first.getBean(QueueHealth.class);
         await().atMost(TIMEOUT)
-                .untilAsserted(
-                        () -> assertThat(String.valueOf(health.check().details().get("membership")))
-                                .contains("only 1 of 3 voters"));
+                .untilAsserted(() -> assertThat(
+                                String.valueOf(health.check(null).details().get("problems")))
+                        .contains("only 1 of 3 voters"));
         awaitReady(first);
 
         start(1, 1, "raftqueue.bootstrap=true");
         start(1, 2);
         awaitMembers(first, List.of("app-0", "app-1", "app-2"), 3);
-        await().atMost(TIMEOUT).until(() -> !health.check().details().containsKey("membership"));
+        await().atMost(TIMEOUT)
+                .until(() -> !String.valueOf(health.check(null).details().get("problems"))
+                        .contains("of 3 voters"));
     }
 
     @Test

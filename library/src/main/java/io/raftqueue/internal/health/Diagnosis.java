@@ -11,14 +11,19 @@ import org.jspecify.annotations.Nullable;
  * @param heldBackBy the limit that keeps ready messages waiting, such as {@code rateLimit=10/s}, or null
  * @param unmovable why dead letters cannot be moved to the dead-letter queue, or null
  * @param tenants the limits that its tenants have reached
+ * @param hanging null unless a message has been leased for long without progress
  */
-public record Diagnosis(
+record Diagnosis(
         @Nullable Blocker blocker,
         @Nullable Failures failures,
         @Nullable String heldBackBy,
         @Nullable Unmovable unmovable,
-        TenantLimits tenants) {
-    static final Diagnosis HEALTHY = new Diagnosis(null, null, null, null, TenantLimits.NONE);
+        TenantLimits tenants,
+        @Nullable Hanging hanging) {
+    static final Diagnosis HEALTHY = new Diagnosis(null, null, null, null, TenantLimits.NONE, null);
+
+    /** A message whose handler may hang, and the name of its consumer. */
+    record Hanging(long id, String holder) {}
 
     /** What is wrong with a dead-letter queue. */
     enum Unmovable {

@@ -4,6 +4,7 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.spi.RepairFigures;
 import io.raftqueue.internal.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Describes the health issues of a cluster's nodes, as seen by one of them. */
-public final class NodeHealth {
+final class NodeHealth {
+    static final String DAMAGED_FILES = "damaged-files";
+
     private static final int STALL_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
     private static final int MAX_LAG_ENTRIES = 10_000;
@@ -29,14 +32,16 @@ public final class NodeHealth {
      *
      * @param backlogBytes the sum of all queues' bytes
      */
-    public static List<HealthIssue> of(NodeStatus status, long backlogBytes) {
+    static List<HealthIssue> of(NodeStatus status, long backlogBytes) {
         var issues = new NodeHealth(status);
         if (status.failed()) {
             issues.add(
                     "failed",
                     true,
                     status.id() + " has failed: " + status.lastError(),
-                    "Use another node. Keep this node's data directory, and restart it with an empty one.");
+                    status.members().size() == 1
+                            ? "Keep its data directory, which is the only copy. Fix the cause and restart the node, or restore a backup."
+                            : "Use another node. Keep this node's data directory, and restart it with an empty one.");
         } else if (status.removed()) {
             issues.add(
                     "removed",
@@ -46,14 +51,15 @@ public final class NodeHealth {
         } else {
             issues.checkMembers();
             issues.checkDisk();
+            issues.checkDamage();
             issues.checkBacklog(backlogBytes);
             issues.checkCertificate();
         }
         return issues.found;
     }
 
-    private void add(String kind, boolean critical, String description, String remedy) {
-        found.add(HealthIssue.ofNode(kind, critical, description, remedy));
+    private void add(String kind, boolean critical, String description, String remedy, String... subjects) {
+        found.add(HealthIssue.ofNode(kind, critical, description, remedy, subjects));
     }
 
     private void checkMembers() {
@@ -97,7 +103,8 @@ public final class NodeHealth {
                                     + " must be up, each with its own data directory. If a majority of the "
                                     + "directories is lost, " + recovery("a surviving one")
                             : "An election takes about a second. If this persists, check the network "
-                                    + "between the nodes, and their disks.");
+                                    + "between the nodes, and their disks.",
+                    up < majority ? "majority" : "election");
         } else if (!status.ready()) {
             add(
                     "not-ready",
@@ -111,8 +118,9 @@ public final class NodeHealth {
                     up <= majority,
                     unreachableText + ": "
                             + (up <= majority ? "one more failure stops the queue" : "a majority is still up"),
-                    "Start " + (several ? "them" : "it") + " again with the same command line, or check the network. "
-                            + (!managed ? "Remove a node that will not come back." : describeReplacement()));
+                    "Start " + (several ? "them" : "it") + " again with the same settings, or check the network. "
+                            + (!managed ? "Remove a node that will not come back." : describeReplacement()),
+                    unreachable.split(", ", -1));
         }
         String withoutVote = unreachable(member -> managed && !member.voter());
         if (!leaderless && !withoutVote.isEmpty()) {
@@ -122,7 +130,8 @@ public final class NodeHealth {
                     withoutVote
                             + (withoutVote.contains(",") ? " are unreachable, but have" : " is unreachable, but has")
                             + " no vote",
-                    "An unlisted instance is removed after a minute. Start a listed one again.");
+                    "An unlisted instance is removed after a minute. Start a listed one again.",
+                    withoutVote.split(", ", -1));
         }
         for (MemberStatus member : status.members()) {
             if (member.reachable() && member.lag() > MAX_LAG_ENTRIES) {
@@ -130,7 +139,8 @@ public final class NodeHealth {
                         "member-lags",
                         false,
                         member.id() + " is " + String.format(Locale.ROOT, "%,d", member.lag()) + " log entries behind",
-                        "It catches up automatically. If the lag grows, its disk or network is too slow.");
+                        "It catches up automatically. If the lag grows, its disk or network is too slow.",
+                        member.id());
             }
         }
     }
@@ -202,6 +212,46 @@ public final class NodeHealth {
                     "The disk of " + status.id() + " is slow: p99 fsync latency is over 500 ms",
                     "Check what else is writing to it.");
         }
+    }
+
+    private void checkDamage() {
+        // A node that is not ready may have deleted its messages to make room for a snapshot.
+        if (status.figures().getOrDefault(RepairFigures.DAMAGED_FILES, 0.0) == 0
+                && (missingBodies(status) == 0 || !status.ready())) {
+            return;
+        }
+        long bodies = missingBodies(status);
+        boolean alone = status.members().size() == 1;
+        String effect = alone ? "it stops when a call needs an unreadable one" : "receives from their queues may wait";
+        add(
+                DAMAGED_FILES,
+                bodies > 0,
+                status.id() + " has damaged files"
+                        + (bodies == 0
+                                ? ""
+                                : String.format(Locale.ROOT, ", which hold %,d of its messages: %s", bodies, effect)),
+                "Check its disk; its log names the files. "
+                        + (alone
+                                ? "No other member has a copy to repair from. If this persists, "
+                                : "It repairs them from the other members: start those that are down, and keep disk space free. If no member has a copy, ")
+                        + "restore a backup, or export the intact messages and purge the affected queues.");
+    }
+
+    /** Describes damage that was repaired between two checks. */
+    static HealthIssue repairedDamage(NodeStatus status) {
+        return HealthIssue.ofNode(
+                DAMAGED_FILES,
+                false,
+                status.id() + " had damaged files, and has repaired them",
+                "Check its disk; its log names the files.");
+    }
+
+    static boolean isDamaged(NodeStatus status) {
+        return status.figures().getOrDefault(RepairFigures.DAMAGED_FILES, 0.0) > 0 || missingBodies(status) > 0;
+    }
+
+    static long missingBodies(NodeStatus status) {
+        return status.figures().getOrDefault(RepairFigures.MISSING_BODIES, 0.0).longValue();
     }
 
     /** The subscribers of a topic share their messages in the log, so the free space does not show what they need. */

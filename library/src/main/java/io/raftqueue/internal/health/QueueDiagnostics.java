@@ -8,6 +8,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.QueueChanges;
@@ -16,6 +17,7 @@ import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.internal.text.MessageSizes;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -40,48 +43,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out why queues do not drain, by sampling the messages of those that have blocked messages, failures or tenants. It works
- * in the background, because the overview must respond even if the disk or the Raft thread does not. Thread-safe.
+ * Finds out why queues do not drain, by sampling the messages of those that have leases, blocked messages, failures or tenants.
+ * It works in the background, because the reports must respond even if the disk or the Raft thread does not. Thread-safe.
  *
  * <p>A group is reported as blocked if its first message has failed, is delayed for more than a minute, or has been leased for
  * a minute without new progress. The first 100 ready messages of each queue are examined.
  *
+ * <p>A handler is reported as hanging if one of the first 16 leased messages stays leased for a minute without new progress.
+ *
  * <p>Deliveries are reported as failing when at least three failures outnumber the acks of the last minute, or when nothing was
  * acknowledged and at least three messages await a retry.
  */
-public final class QueueDiagnostics {
-    public static final int INTERVAL_SECONDS = 1;
-
+final class QueueDiagnostics {
     private static final Logger LOG = LoggerFactory.getLogger(QueueDiagnostics.class);
     private static final Duration WINDOW = Duration.ofMinutes(1);
     private static final long COUNTER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** After this time without a change, the window holds none of a queue's deliveries. */
+    private static final long SETTLE_NANOS = WINDOW.toNanos() + 2 * COUNTER_INTERVAL_NANOS;
+
     private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int SAMPLE_MESSAGES = 100;
     private static final int SAMPLE_BYTES = 1 << 20;
+    private static final int SAMPLE_LEASES = 16;
     private static final int MAX_BLOCKERS = 3;
     private static final int MIN_FAILURES = 3;
 
     private final InternalNode node;
     private final LongSupplier nanoTime;
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
+    /** Of the queues with ready messages. */
+    private final Map<String, Idle> idle = new ConcurrentHashMap<>();
+
+    private final InstantSource wallClock;
     private final DeliveryLimits limits;
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** The observed queues that need examining. Like {@link #version}, only the running round uses it. */
-    private final Map<String, Suspect> suspects = new HashMap<>();
+    /** The observed queues that need examining. Like {@link #version}, only the running round changes it. */
+    private final Map<String, Suspect> suspects = new ConcurrentHashMap<>();
 
     private long version;
 
     private record Suspect(QueueStats queue, Observed known, long changedNanos) {
         /** Whether nothing can be found until the queue changes again. */
-        boolean isSettled(long now) {
-            return now - changedNanos > WINDOW.toNanos()
-                    && queue.blocked() == 0
-                    && queue.delayed() == 0
-                    && (queue.dead() == 0 || queue.settings().deadLetterQueue() == null)
-                    && known.diagnosis.equals(Diagnosis.HEALTHY);
+        boolean isSettled() {
+            return !known.changed && known.examinedNanos - changedNanos > SETTLE_NANOS && !changesUnnoticed();
+        }
+
+        boolean isDue(long now) {
+            return known.changed
+                    || (now - known.examinedNanos >= RECHECK_NANOS
+                            && (changesUnnoticed() || now - changedNanos > SETTLE_NANOS));
+        }
+
+        /** The stats show neither the progress of jobs nor the limits of single tenants. */
+        private boolean changesUnnoticed() {
+            return queue.leased() > 0 || !known.diagnosis.tenants().equals(TenantLimits.NONE);
         }
     }
+
+    private record Idle(long delivered, long sinceNanos) {}
+
+    /** What is known of a message without its body. It stays equal for the duration of a lease. */
+    private record Listed(long id, int deliveries, @Nullable String holder, long blockedBy) {}
 
     private record Counters(long nanos, long failed, long acked) {}
 
@@ -119,7 +143,7 @@ public final class QueueDiagnostics {
     }
 
     /**
-     * What is known about a message that holds up its group.
+     * What is known about a message that is leased or holds up its group.
      *
      * @param since when it was first seen, or its progress last changed
      * @param progress a hash of its progress, or null if it has none
@@ -142,7 +166,13 @@ public final class QueueDiagnostics {
         /** The current blockers, by id. */
         Map<Long, Blocking> blockers = Map.of();
 
+        Map<Listed, Blocking> leases = Map.of();
+        Diagnosis.@Nullable Hanging hanging;
+        long leasesSampledNanos;
         long examinedNanos;
+
+        /** Whether the queue has changed since it was examined. */
+        boolean changed;
 
         /** When a tenant was last seen waiting for a limit. */
         long throttledNanos;
@@ -151,6 +181,7 @@ public final class QueueDiagnostics {
         volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
 
         Observed(QueueStats queue, long now) {
+            leasesSampledNanos = now;
             examinedNanos = now - WINDOW.toNanos();
             // Old failures say nothing about the present, unless nothing has ever succeeded.
             window.add(new Counters(now, queue.acked() == 0 ? 0 : queue.failed(), queue.acked()));
@@ -173,14 +204,15 @@ public final class QueueDiagnostics {
         }
     }
 
-    public QueueDiagnostics(InternalNode node, LongSupplier nanoTime) {
+    QueueDiagnostics(InternalNode node, LongSupplier nanoTime, InstantSource wallClock) {
+        this.wallClock = wallClock;
         this.node = node;
         this.nanoTime = nanoTime;
         this.limits = new DeliveryLimits(node, nanoTime);
     }
 
     /** Returns the latest diagnosis. Never blocks. */
-    public Diagnosis of(QueueStats queue) {
+    Diagnosis of(QueueStats queue) {
         Observed known = observed.get(queue.name());
         Diagnosis sampled = known == null ? Diagnosis.HEALTHY : known.diagnosis;
         String heldBackBy = limits.heldBackBy(queue);
@@ -188,11 +220,33 @@ public final class QueueDiagnostics {
             heldBackBy = sampled.tenants().throttled();
         }
         return new Diagnosis(
-                sampled.blocker(), sampled.failures(), heldBackBy, findUnmovable(queue), sampled.tenants());
+                sampled.blocker(),
+                sampled.failures(),
+                heldBackBy,
+                findUnmovable(queue),
+                sampled.tenants(),
+                sampled.hanging());
+    }
+
+    /** Returns how long the queue has had ready messages without delivering one. Never blocks. */
+    Duration idleTime(QueueStats queue) {
+        Idle known = idle.get(queue.name());
+        return known == null || known.delivered() != delivered(queue)
+                ? Duration.ZERO
+                : Duration.ofNanos(nanoTime.getAsLong() - known.sinceNanos());
+    }
+
+    private static long delivered(QueueStats queue) {
+        return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
+    }
+
+    /** Whether the diagnosis may change even if the queue does not. Never blocks. */
+    boolean isPending(QueueStats queue) {
+        return suspects.containsKey(queue.name());
     }
 
     /** Whether the queue has tenants, or limits for them. Never blocks. */
-    public boolean usesTenants(QueueStats queue) {
+    boolean usesTenants(QueueStats queue) {
         return statsWithTenants(queue) != null;
     }
 
@@ -252,57 +306,104 @@ public final class QueueDiagnostics {
                         .orElse(0);
     }
 
-    /** Examines as many queues as fit into a short round, in turn. Call every {@link #INTERVAL_SECONDS}. */
-    public void examine() {
+    /**
+     * Notes what has changed, and examines as many queues as fit into a short round, in turn. Call every second.
+     *
+     * @param blocking reads the messages, if any queue needs that
+     */
+    void examine(Executor blocking) {
         if (!running.compareAndSet(false, true)) {
             return; // the previous round is waiting for the disk, and must not be joined by more threads
         }
+        boolean started = false;
         try {
-            examineRound(nanoTime.getAsLong());
-        } catch (RaftQueueException | CompletionException e) {
-            LOG.debug("cannot examine the queues; the node's own health shows why", e);
+            List<Suspect> due = findDue(nanoTime.getAsLong());
+            if (!due.isEmpty()) {
+                blocking.execute(() -> examineRound(due));
+                started = true;
+            }
+        } finally {
+            if (!started) {
+                running.set(false);
+            }
+        }
+    }
+
+    private List<Suspect> findDue(long now) {
+        QueueChanges changes = node.queueChanges(version);
+        limits.observe(changes.changed());
+        if (changes.version() == version && !changes.complete() && suspects.isEmpty()) {
+            return List.of();
+        }
+        changes.deletedOf(observed.keySet()).forEach(this::forget);
+        changes.deletedOf(idle.keySet()).forEach(idle::remove);
+        changes.changed().forEach(queue -> onChanged(queue, now));
+        version = changes.version();
+        suspects.values().removeIf(Suspect::isSettled);
+        suspects.values().forEach(suspect -> suspect.known().count(suspect.queue(), now));
+        return suspects.values().stream()
+                .filter(suspect -> suspect.isDue(now))
+                .sorted(Comparator.comparingLong(suspect -> suspect.known().examinedNanos - now))
+                .toList();
+    }
+
+    private void examineRound(List<Suspect> due) {
+        try {
+            if (NodeHealth.isDamaged(node.status())) {
+                return; // reading a damaged message stops a node that cannot repair it
+            }
+            long now = nanoTime.getAsLong();
+            for (Suspect suspect : due) {
+                try {
+                    diagnose(suspect.queue(), suspect.known(), now);
+                } catch (RaftQueueException | CompletionException e) {
+                    LOG.debug(
+                            "cannot examine queue {}; the node's own health shows why",
+                            suspect.queue().name(),
+                            e);
+                }
+                if (nanoTime.getAsLong() - now > ROUND_NANOS) {
+                    return;
+                }
+            }
         } finally {
             running.set(false);
         }
     }
 
-    private void examineRound(long now) {
-        QueueChanges changes = node.queueChanges(version);
-        limits.observe(changes.changed());
-        changes.deletedOf(observed.keySet()).forEach(this::forget);
-        changes.changed().forEach(queue -> onChanged(queue, now));
-        version = changes.version();
-        suspects.values().removeIf(suspect -> suspect.isSettled(now));
-        suspects.values().forEach(suspect -> suspect.known().count(suspect.queue(), now));
-        var inTurn = new ArrayList<>(suspects.values());
-        inTurn.sort(Comparator.comparingLong(suspect -> suspect.known().examinedNanos - now));
-        for (Suspect suspect : inTurn) {
-            QueueStats queue = suspect.queue();
-            Observed known = suspect.known();
-            known.examinedNanos = now;
-            Diagnosis.Blocker blocker = findBlocker(queue, known, now);
-            // The retries of a single blocker are the same problem, not a second one.
-            boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
-            known.diagnosis = new Diagnosis(
-                    blocker,
-                    explained ? null : findFailures(queue, known.window.getFirst()),
-                    null,
-                    null,
-                    findTenantLimits(queue, known, now));
-            known.nextMoveBytes = nextMoveBytes(queue);
-            if (nanoTime.getAsLong() - now > ROUND_NANOS) {
-                return;
-            }
-        }
+    private void diagnose(QueueStats queue, Observed known, long now) {
+        known.examinedNanos = now;
+        Diagnosis.Blocker blocker = findBlocker(queue, known, now);
+        Diagnosis.Hanging hanging = findHanging(queue, known, now);
+        known.hanging = hanging;
+        // The retries or the long lease of a single blocker are the same problem, not a second one.
+        boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
+        known.diagnosis = new Diagnosis(
+                blocker,
+                explained ? null : findFailures(queue, known.window.getFirst()),
+                null,
+                null,
+                findTenantLimits(queue, known, now),
+                blocker != null && hanging != null && blocker.id() == hanging.id() ? null : hanging);
+        known.nextMoveBytes = nextMoveBytes(queue);
+        known.changed = false;
     }
 
     private void onChanged(QueueStats queue, long now) {
-        var unusedCount = node.countMoved(queue); // starts the background count before an operator asks
-        if (queue.blocked() == 0 && queue.failed() == 0 && !usesTenants(queue)) {
+        if (queue.depth() == 0) {
+            idle.remove(queue.name());
+        } else {
+            idle.merge(
+                    queue.name(),
+                    new Idle(delivered(queue), now),
+                    (before, next) -> before.delivered() == next.delivered() ? before : next);
+        }
+        if (queue.leased() == 0 && queue.blocked() == 0 && queue.failed() == 0 && !usesTenants(queue)) {
             forget(queue.name());
             return;
         }
         Observed known = observed.computeIfAbsent(queue.name(), unused -> new Observed(queue, now));
+        known.changed = true;
         if (suspects.put(queue.name(), new Suspect(queue, known, now)) == null) {
             known.resume(now);
         }
@@ -313,12 +414,39 @@ public final class QueueDiagnostics {
         suspects.remove(queue);
     }
 
+    /** Nearly every busy queue has leases, so they are sampled less often than it changes. */
+    private Diagnosis.@Nullable Hanging findHanging(QueueStats queue, Observed known, long now) {
+        if (queue.leased() > 0 && now - known.leasesSampledNanos < RECHECK_NANOS) {
+            return known.hanging;
+        }
+        known.leasesSampledNanos = now;
+        if (queue.leased() == 0) {
+            known.leases = Map.of();
+            return null;
+        }
+        List<Listed> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES);
+        Map<Long, JobState> jobs = node.jobStates(
+                node.queue(queue.name(), PayloadCodec.raw()),
+                leased.stream().map(Listed::id).toList());
+        Map<Listed, Blocking> leases = new HashMap<>();
+        Diagnosis.Hanging first = null;
+        for (Listed message : leased) {
+            Blocking held = Blocking.observe(known.leases.get(message), jobs.get(message.id()), now);
+            leases.put(message, held);
+            if (first == null && now - held.since() > WINDOW.toNanos()) {
+                first = new Diagnosis.Hanging(message.id(), Objects.requireNonNullElse(message.holder(), "a consumer"));
+            }
+        }
+        known.leases = leases;
+        return first;
+    }
+
     /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */
     private Diagnosis.@Nullable Blocker findBlocker(QueueStats queue, Observed known, long now) {
         Map<Long, Blocking> blockers = new LinkedHashMap<>();
         if (queue.blocked() > 0) {
-            List<Long> ids = sample(queue, Set.of(MessageState.READY), 0, SAMPLE_MESSAGES).stream()
-                    .map(Sampled::blockedBy)
+            List<Long> ids = list(queue, MessageState.READY, SAMPLE_MESSAGES).stream()
+                    .map(Listed::blockedBy)
                     .filter(id -> id != 0)
                     .distinct()
                     .limit(MAX_BLOCKERS)
@@ -338,7 +466,7 @@ public final class QueueDiagnostics {
         return null;
     }
 
-    private static @Nullable String cause(Sampled blocker, Blocking blocking, long now) {
+    private @Nullable String cause(Sampled blocker, Blocking blocking, long now) {
         boolean leased = blocker.state() == MessageState.LEASED;
         Instant until = blocker.until();
         boolean slow = now - blocking.since() > WINDOW.toNanos();
@@ -351,7 +479,7 @@ public final class QueueDiagnostics {
         } else if (leased && slow) {
             return (blocker.holder() == null ? "a consumer" : blocker.holder()) + " has held it for over a minute"
                     + (blocking.progress() == null ? "" : " without new progress");
-        } else if (!leased && until != null && until.isAfter(Instant.now().plus(WINDOW))) {
+        } else if (!leased && until != null && until.isAfter(wallClock.instant().plus(WINDOW))) {
             return "it is delayed until " + until.truncatedTo(ChronoUnit.MINUTES);
         }
         return null;
@@ -361,7 +489,8 @@ public final class QueueDiagnostics {
         long failed = queue.failed() - before.failed();
         long acked = queue.acked() - before.acked();
         boolean failing = failed >= MIN_FAILURES && failed > acked;
-        if (queue.depth() + queue.leased() + queue.delayed() == 0
+        if (queue.failed() == 0
+                || queue.depth() + queue.leased() + queue.delayed() == 0
                 || (!failing && (acked > 0 || queue.delayed() == 0))) {
             return null;
         }
@@ -383,7 +512,7 @@ public final class QueueDiagnostics {
     }
 
     private List<Sampled> recentFailures(QueueStats queue, Set<MessageState> states) {
-        Instant start = Instant.now().minus(WINDOW);
+        Instant start = wallClock.instant().minus(WINDOW);
         return sample(queue, states, 0, SAMPLE_MESSAGES).stream()
                 .filter(message -> message.state() == MessageState.DEAD
                         ? message.diedAt() != null && message.diedAt().isAfter(start)
@@ -400,6 +529,17 @@ public final class QueueDiagnostics {
                 .max(Comparator.comparingInt(List::size))
                 .map(errors -> ErrorPattern.summary(errors.get(0)))
                 .orElse(null);
+    }
+
+    /** Lists ready or leased messages. Healthy queues have those too, so it reads no bodies, except through a wrapper. */
+    private List<Listed> list(QueueStats queue, MessageState state, int limit) {
+        return node instanceof HealthMonitor.Owner member
+                ? member.firstMessages(queue.name(), StoredState.valueOf(state.name()), limit).stream()
+                        .map(each -> new Listed(each.id(), each.deliveries(), each.consumer(), each.blockedBy()))
+                        .toList()
+                : sample(queue, Set.of(state), 0, limit).stream()
+                        .map(each -> new Listed(each.id(), each.deliveries(), each.holder(), each.blockedBy()))
+                        .toList();
     }
 
     private List<Sampled> sample(QueueStats queue, Set<MessageState> states, long fromId, int limit) {

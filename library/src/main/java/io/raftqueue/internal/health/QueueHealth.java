@@ -23,6 +23,8 @@ public final class QueueHealth {
     /** The maximum number of queues named in an issue; those with the most messages come first. */
     private static final int MAX_NAMED = 3;
 
+    static final String HANDLER_HANGS = "handler-hangs";
+
     private static final int MAX_DIAGNOSED = 5;
     private static final Duration IDLE_THRESHOLD = Duration.ofMinutes(1);
 
@@ -35,7 +37,7 @@ public final class QueueHealth {
      * @param sendsRefused whether sends to a queue are refused for lack of heap
      * @param usage returns what a queue takes of the heap, which decides the remedy
      */
-    public static List<HealthIssue> of(
+    static List<HealthIssue> of(
             List<QueueStats> queues,
             Function<QueueStats, Duration> idleTime,
             Function<QueueStats, Diagnosis> diagnosis,
@@ -92,7 +94,7 @@ public final class QueueHealth {
                     "nobody-takes",
                     false,
                     "No consumers on " + unconsumed.names() + ": " + unconsumed.count("message") + " waiting",
-                    "Check that the workers are running."));
+                    "Check that the workers are running, and that their handlers return."));
         }
         var holding = AffectedQueues.of(
                 queues.stream()
@@ -159,7 +161,7 @@ public final class QueueHealth {
      * @param queues the queues that the caller may see
      * @param moved returns how many dead letters of a queue wait in its dead-letter queue, at most
      */
-    public static List<HealthIssue> ofDeadLetterQueues(
+    static List<HealthIssue> ofDeadLetterQueues(
             List<QueueStats> queues, ToLongFunction<QueueStats> moved, Function<String, @Nullable QueueStats> byName) {
         Map<String, List<QueueStats>> sources = queues.stream()
                 .filter(queue -> moved.applyAsLong(queue) > 0)
@@ -228,7 +230,7 @@ public final class QueueHealth {
     }
 
     private static String seeErrors(AffectedQueues queues) {
-        return "The queue's Dead tab and \"queue errors " + queues.first().get(0)
+        return "The web UI's Dead tab and \"queue errors " + queues.first().get(0)
                 + "\" group them by error, and act on each group.";
     }
 
@@ -250,8 +252,11 @@ public final class QueueHealth {
             if (diagnosis.blocker() != null && queue.blocked() > 0) {
                 found.add(blocked(queue, diagnosis.blocker()));
             }
-            if (diagnosis.tenants().refused() != null) {
-                found.add(tenantRefused(queue, diagnosis.tenants().refused(), usage.apply(queue.name())));
+            if (diagnosis.hanging() != null && queue.leased() > 0) {
+                found.add(hanging(queue, diagnosis.hanging()));
+            }
+            if (!diagnosis.tenants().refused().isEmpty()) {
+                found.add(tenantRefused(queue, diagnosis.tenants().refused().get(0), usage.apply(queue.name())));
             }
             if (diagnosis.unmovable() != null) {
                 found.add(unmovable(queue, diagnosis.unmovable()));
@@ -304,6 +309,19 @@ public final class QueueHealth {
                 0);
     }
 
+    /** Not critical: a long job that reports no progress looks the same. */
+    private static HealthIssue hanging(QueueStats queue, Diagnosis.Hanging message) {
+        return new HealthIssue(
+                HANDLER_HANGS,
+                false,
+                "A handler of " + queue.name() + " may hang: " + message.holder() + " has held message " + message.id()
+                        + " for over a minute without progress",
+                "A thread dump of that process shows what it waits for. Fix that, restart the consumer, or end the lease (\"queue release "
+                        + queue.name() + " " + message.id() + "\"). If the job is only long, let it report progress.",
+                List.of(queue.name()),
+                message.id());
+    }
+
     private static HealthIssue blocked(QueueStats queue, Diagnosis.Blocker blocker) {
         String arguments = queue.name() + " " + blocker.id();
         boolean leased = blocker.state() == MessageState.LEASED;
@@ -332,16 +350,21 @@ public final class QueueHealth {
 
     private static boolean isUnconsumed(
             QueueStats queue, Duration idleTime, Function<QueueStats, Diagnosis> diagnosis) {
-        // A low rate limit keeps waiting consumers idle between two deliveries.
-        RateLimit rate = queue.settings().rateLimit();
-        Duration expectedGap = rate == null ? Duration.ZERO : rate.period().dividedBy(rate.messages());
         return queue.depth() > queue.blocked()
                 && queue.leased() == 0
                 && !queue.leasesRefused()
                 && !queue.settings().paused()
-                && queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
-                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0
+                && isOverdue(queue, idleTime)
                 && !diagnosis.apply(queue).tenants().allThrottled();
+    }
+
+    /** Whether the ready messages have waited so long that a consumer should have received one. */
+    static boolean isOverdue(QueueStats queue, Duration idleTime) {
+        // A low rate limit keeps waiting consumers idle between two deliveries.
+        RateLimit rate = queue.settings().rateLimit();
+        Duration expectedGap = rate == null ? Duration.ZERO : rate.period().dividedBy(rate.messages());
+        return queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
+                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0;
     }
 
     /**

@@ -5,27 +5,34 @@ import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.TenantStats;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limits that the tenants of a queue have reached. Each text names the largest such tenant.
+ * The limits that the tenants of a queue have reached.
  *
- * @param refused whose sends are refused and why, or null
+ * @param refused whose sends are refused and why, the largest first
  * @param throttled the limit for which messages wait, such as {@code tenantMaxLeased=4 for tenant acme}, or null
  * @param allThrottled whether all available messages wait for such a limit, so that consumers are idle
  */
-record TenantLimits(@Nullable Refused refused, @Nullable String throttled, boolean allThrottled) {
-    static final TenantLimits NONE = new TenantLimits(null, null, false);
+record TenantLimits(List<Refused> refused, @Nullable String throttled, boolean allThrottled) {
+    static final TenantLimits NONE = new TenantLimits(List.of(), null, false);
 
     enum Limit {
-        MAX_MESSAGES,
-        HEAP,
-        DISK
+        MAX_MESSAGES("tenantMaxMessages"),
+        HEAP("its share of the heap"),
+        DISK("its share of the disk");
+
+        final String text;
+
+        Limit(String text) {
+            this.text = text;
+        }
     }
 
     /** @param description such as {@code tenant acme, which has reached tenantMaxMessages=9} */
-    record Refused(Limit limit, String description) {}
+    record Refused(String tenant, Limit limit, String description) {}
 
     /** @param heapFull whether the whole queue has used up its share of the heap, which is reported on its own */
     static TenantLimits of(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
@@ -42,20 +49,28 @@ record TenantLimits(@Nullable Refused refused, @Nullable String throttled, boole
                 || queue.settings().get(Setting.TENANT_MAX_MESSAGES) > 0;
     }
 
-    private static @Nullable Refused refused(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
+    private static List<Refused> refused(ReplicatedQueueStats queue, List<TenantStats> largest, boolean heapFull) {
+        var found = new ArrayList<Refused>();
         for (TenantStats tenant : largest) {
             if (tenant.isAt(TenantStats.AT_MAX_MESSAGES)) {
-                return new Refused(
+                found.add(new Refused(
+                        tenant.name(),
                         Limit.MAX_MESSAGES,
                         "tenant " + tenant.name() + ", which has reached tenantMaxMessages="
-                                + queue.settings().get(Setting.TENANT_MAX_MESSAGES));
+                                + queue.settings().get(Setting.TENANT_MAX_MESSAGES)));
             } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT) && !heapFull) {
-                return new Refused(Limit.HEAP, "tenant " + tenant.name() + ", which has used up its share of the heap");
+                found.add(new Refused(
+                        tenant.name(),
+                        Limit.HEAP,
+                        "tenant " + tenant.name() + ", which has used up its share of the heap"));
             } else if (tenant.isAt(TenantStats.AT_DISK_LIMIT)) {
-                return new Refused(Limit.DISK, "tenant " + tenant.name() + ", which has used up its share of the disk");
+                found.add(new Refused(
+                        tenant.name(),
+                        Limit.DISK,
+                        "tenant " + tenant.name() + ", which has used up its share of the disk"));
             }
         }
-        return null;
+        return found;
     }
 
     private static @Nullable String throttled(ReplicatedQueueStats queue, List<TenantStats> largest) {

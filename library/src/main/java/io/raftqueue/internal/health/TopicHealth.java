@@ -30,7 +30,7 @@ public final class TopicHealth {
 
     private TopicHealth() {}
 
-    public static TopicHealth of(InternalNode node, List<QueueStats> queues) {
+    static TopicHealth of(InternalNode node, List<QueueStats> queues) {
         var topics = new TopicHealth();
         for (QueueStats queue : queues) {
             List<SubscriberReport> subscribers = node.subscribers(queue.name());
@@ -43,6 +43,20 @@ public final class TopicHealth {
             }
         }
         return topics;
+    }
+
+    /** Returns the part that concerns one of the queues. */
+    TopicHealth only(QueueStats queue) {
+        var part = new TopicHealth();
+        if (isTopic(queue)) {
+            part.byTopic.put(queue.name(), subscribers(queue));
+            withoutEffect.stream()
+                    .filter(issue -> issue.queues().contains(queue.name()))
+                    .forEach(part.withoutEffect::add);
+        } else if (coversFull(queue)) {
+            part.fullSubscribers.add(queue.name());
+        }
+        return part;
     }
 
     /** Returns none unless the queue is a topic. */

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +52,7 @@ public final class LogDamage {
     private final LogComponents parts;
     private final DamageFile file;
     private final boolean toleratedAtStart;
+    private final AtomicInteger findings = new AtomicInteger();
     private volatile boolean repairable;
     /** Whether bodies have been missing since the log was opened. */
     private volatile boolean hasLostBodies;
@@ -98,6 +100,11 @@ public final class LogDamage {
     /** Never blocks. */
     public Status status() {
         return status;
+    }
+
+    /** Returns how often damage was found since the log was opened, repaired or not. Never blocks. */
+    public int findings() {
+        return findings.get();
     }
 
     /** Whether the newest snapshot is damaged. Any newer one repairs it. Never blocks. */
@@ -202,6 +209,7 @@ public final class LogDamage {
             long index = SnapshotFile.indexOf(name);
             if (index > damagedSnapshot) {
                 damagedSnapshot = index;
+                findings.incrementAndGet();
                 LOG.warn("{}. The node reads it again, and otherwise writes a new snapshot", describe(name, failure));
                 if (segmentOfDamagedSnapshot() != null) {
                     onFound();
@@ -221,6 +229,7 @@ public final class LogDamage {
         names.add(segment.name);
         onFound(describe(name, failure));
         refresh();
+        findings.incrementAndGet();
         return true;
     }
 
@@ -234,6 +243,7 @@ public final class LogDamage {
 
     @GuardedBy("this")
     private void onFound(LogException error) {
+        findings.incrementAndGet();
         onFound(error instanceof CorruptLogException corrupt ? corrupt.finding() : String.valueOf(error.getMessage()));
     }
 

@@ -11,7 +11,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.backend.OutcomeSource;
 import io.raftqueue.internal.backend.QueueMap;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.command.StoredMessage;
+import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.node.CallLimits;
@@ -35,6 +38,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -44,10 +48,11 @@ import org.jspecify.annotations.Nullable;
  * A node that is a member of the cluster. Adds what needs a local {@link Replica} to the queue calls that it inherits. It
  * repeats its interfaces for applications that wrap a node in a proxy of {@code getClass().getInterfaces()}.
  */
-public final class MemberNode extends ReplicatedNode implements RaftNode, InternalNode {
+public final class MemberNode extends ReplicatedNode implements RaftNode, InternalNode, HealthMonitor.Owner {
     final Replica replica;
     private final NodeOptions options;
     private final MemberLoad load;
+    private final HealthMonitor health;
 
     /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
@@ -67,6 +72,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
                 maxFetchedBytes);
         this.replica = (Replica) backend; // which the opener returned
         this.options = options;
+        this.health = new HealthMonitor(this, clock, threads.readers());
         this.load = new MemberLoad(replica, this::waitingConsumers, clock);
         replica.reportWorkers(this::workerActivity);
         QueueMap queues = replica.queueMap();
@@ -137,6 +143,16 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     protected int waitingConsumers(String queue) {
         return super.waitingConsumers(queue) + clientService().waitingClients(queue);
+    }
+
+    @Override
+    public HealthMonitor health() {
+        return health;
+    }
+
+    @Override
+    public List<StoredMessage> firstMessages(String queue, StoredState state, int limit) {
+        return Calls.await(replica.messages(queue, Set.of(state), 0, limit)).messages();
     }
 
     @Override

@@ -7,5 +7,8 @@ public final class RepairFigures {
     /** Absent until the first pass is complete. */
     public static final String VERIFIED_SECONDS = "verified_seconds";
 
+    /** How often the node has found damage since its start. Absent until then. */
+    public static final String FINDINGS = "damage_findings";
+
     private RepairFigures() {}
 }

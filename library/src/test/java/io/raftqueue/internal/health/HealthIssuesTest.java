@@ -173,7 +173,7 @@ class HealthIssuesTest {
     @Test
     void aRateLimitExplainsABacklogUntilItsConsumersAreOverdue() {
         QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
-        var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null, TenantLimits.NONE);
+        var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null, TenantLimits.NONE, null);
 
         assertThat(QueueHealth.of(
                         List.of(limited),

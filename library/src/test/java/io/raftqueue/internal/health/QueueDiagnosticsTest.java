@@ -14,6 +14,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.QueueUsage;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.spi.InternalNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,15 +38,15 @@ class QueueDiagnosticsTest {
     @ValueSource(booleans = {false, true})
     @Tag("gate")
     void importedDeadLettersAreCountedBeforeAnyoneAsks(boolean recreated) {
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var history = new StatsHistory(node);
         create("orders");
         if (recreated) {
-            diagnostics.examine();
+            history.recordSample();
             node.deleteQueue("orders-dead").join();
         }
         importDeadLetter("orders");
 
-        diagnostics.examine();
+        history.recordSample();
 
         // Asking would start the count, so wait until another queue has had two turns.
         create("later");
@@ -59,7 +60,7 @@ class QueueDiagnosticsTest {
     @Test
     void aRefusedTenantIsNamedUntilItIsPurged() {
         RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
 
         assertThat(issuesAfterAnIdleHour(diagnostics, 0))
                 .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
@@ -72,7 +73,7 @@ class QueueDiagnosticsTest {
     @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
     void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
         RaftQueue<String> orders = withTenantLimit(setting, value);
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
         assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
                 .containsExactly("No consumers on orders: 2 messages waiting");
 
@@ -98,14 +99,14 @@ class QueueDiagnosticsTest {
         }
         String receipt = exports.lease().receipt();
         var now = new AtomicLong();
-        var diagnostics = new QueueDiagnostics(node, now::get);
+        var diagnostics = new QueueDiagnostics(node, now::get, Instant::now);
         List<Boolean> stuck = new ArrayList<>();
 
         for (String page : List.of("1", "2", "3", "3", "3", "4")) {
             var value = new EncodedMessage(
                     0, page.getBytes(StandardCharsets.UTF_8), "application/json", Map.of(), Instant.EPOCH, null);
             node.jobs(exports).storeProgress(receipt, value).join();
-            diagnostics.examine();
+            diagnostics.examine(Runnable::run);
             stuck.add(diagnostics.of(node.queueStats("exports")).blocker() != null);
             now.addAndGet(Duration.ofSeconds(40).toNanos());
         }
@@ -122,7 +123,7 @@ class QueueDiagnosticsTest {
     }
 
     private List<String> issuesAfterAnIdleHour(QueueDiagnostics diagnostics, long oldestAgeMillis) {
-        diagnostics.examine();
+        diagnostics.examine(Runnable::run);
         QueueStats now = node.queueStats("orders");
         var aged = new QueueStats(
                 "orders",
@@ -184,11 +185,11 @@ class QueueDiagnosticsTest {
         orders.changeSettings(Map.of("tenantMaxLeased", maxLeased, "tenantRateLimit", rate));
         orders.sendAll(List.of("a", "b"));
         orders.leaseAsync(Duration.ZERO).join();
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
-        diagnostics.examine();
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
+        diagnostics.examine(Runnable::run);
 
         assertThat(diagnostics.of(node.queueStats("orders")).tenants())
-                .isEqualTo(new TenantLimits(null, expected, true));
+                .isEqualTo(new TenantLimits(List.of(), expected, true));
     }
 
     @Test
@@ -197,7 +198,7 @@ class QueueDiagnosticsTest {
         ReplicatedQueueStats queue = node.replicatedStats("orders");
         List<TenantStats> largest = List.of(new TenantStats("acme", 2, 0, 0, 0, 1, TenantStats.AT_HEAP_LIMIT));
 
-        assertThat(TenantLimits.of(queue, largest, false).refused().description())
+        assertThat(TenantLimits.of(queue, largest, false).refused().get(0).description())
                 .contains("acme", "heap");
         assertThat(TenantLimits.of(queue, largest, true)).isEqualTo(TenantLimits.NONE);
     }

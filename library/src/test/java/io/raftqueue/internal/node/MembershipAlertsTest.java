@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Where operators see the problems of the membership. */
 class MembershipAlertsTest {
     @Test
-    void theOverviewShowsThemButJmxAlertsRemainsAboutSharedLimits() throws Exception {
+    void theOverviewAndActiveProblemsShowThemButJmxAlertsRemainsAboutSharedLimits() throws Exception {
         var problem = new VoterStatus.Problem("two-clusters", "There are two", "Stop one.");
         try (MemberNode node = MemberNode.withBackend(
                         SingleNodeFixture.options(1_000), Clock.SYSTEM, options -> new InMemoryReplica(options) {
@@ -39,7 +39,9 @@ class MembershipAlertsTest {
             assertThat(server.queryNames(new ObjectName("io.raftqueue:type=Node,*"), null))
                     .isNotEmpty()
                     .allSatisfy(name -> assertThat((String) server.getAttribute(name, "Alerts"))
-                            .doesNotContain("There are two"));
+                            .doesNotContain("There are two"))
+                    .anySatisfy(name -> assertThat((String) server.getAttribute(name, "ActiveProblems"))
+                            .contains("There are two. Stop one."));
         }
     }
 }

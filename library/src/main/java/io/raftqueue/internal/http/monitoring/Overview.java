@@ -8,9 +8,9 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TopicStats;
 import io.raftqueue.internal.health.HealthIssue;
-import io.raftqueue.internal.health.NodeHealth;
-import io.raftqueue.internal.health.QueueDiagnostics;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.health.QueueHealth;
+import io.raftqueue.internal.health.QueueReport;
 import io.raftqueue.internal.health.TopicHealth;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -20,20 +20,16 @@ import io.raftqueue.internal.http.json.MemberJson;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.NodeLoad;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
-public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics diagnostics) {
+public record Overview(InternalNode node, StatsHistory history, HealthMonitor health) {
     public Response respond(Uri uri, Principal principal) {
         uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
         return Response.json(200, JsonText.object(json -> write(json, uri, principal)))
@@ -68,40 +64,14 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         if (clusterWide) {
             writeNodes(json, status);
             List<QueueStats> all = selectedQueue == null ? queues : node.queues();
-            issues.addAll(NodeHealth.of(
-                    status, all.stream().mapToLong(QueueStats::bytes).sum()));
-            for (var problem : node.voterStatus().problems()) {
-                issues.add(HealthIssue.ofNode(problem.kind(), false, problem.description(), problem.remedy()));
-            }
-            node.load().shortages().forEach(shortage -> issues.add(HealthIssue.of(shortage)));
+            issues.addAll(health.ofNode(status, all));
             if ("".equals(selectedQueue)) { // "queue status --watch" asks each further member only about itself
                 issues.addAll(TopicHealth.ofLocalConsumers(node, all));
             }
         }
-        Map<String, Long> moved = queues.stream()
-                .filter(queue -> queue.settings().deadLetterQueue() != null)
-                .collect(Collectors.toMap(QueueStats::name, queue -> node.countMoved(queue)));
-        Set<String> holders = queues.stream()
-                .filter(queue -> moved.getOrDefault(queue.name(), 0L) > 0)
-                .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))
-                .collect(Collectors.toSet());
-        TopicHealth topics = TopicHealth.of(node, queues);
-        // Without a leader nothing can be consumed, and a dead-letter queue needs no consumers.
-        issues.addAll(QueueHealth.of(
-                queues,
-                queue -> status.leaderId() == null || holders.contains(queue.name())
-                        ? Duration.ZERO
-                        : history.idleTime(queue),
-                diagnostics::of,
-                this::refusesSends,
-                node.load()::usage,
-                topics));
-        issues.addAll(QueueHealth.ofDeadLetterQueues(
-                queues,
-                queue -> seesDeadLetterQueue(principal, queue) ? moved.getOrDefault(queue.name(), 0L) : 0,
-                node::queueStats));
-        issues.sort(Comparator.comparing(issue -> !issue.critical()));
-        JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
+        QueueReport report = health.ofQueues(status, queues, holder -> principal.may(ClientRole.BROWSE, holder));
+        TopicHealth topics = report.topics();
+        JsonText.writeObjects(json, "troubles", HealthIssue.worstFirst(issues, report.summary()), Overview::writeIssue);
         JsonText.writeObjects(json, "queues", queues, (out, queue) -> {
             writeQueue(out, queue);
             out.writeBooleanField("full", QueueHealth.isFull(queue) && !topics.isTopic(queue));
@@ -110,7 +80,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
             }
             if (seesDeadLetterQueue(principal, queue)) {
                 out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
-                out.writeNumberField("deadMoved", moved.getOrDefault(queue.name(), 0L));
+                out.writeNumberField("deadMoved", report.moved(queue));
             }
             List<String> may = roles(role -> principal.may(role, queue.name()));
             if (!may.equals(everywhere)) {
@@ -170,10 +140,6 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         }
     }
 
-    private boolean refusesSends(QueueStats queue) {
-        return node.refusesSends(queue.name());
-    }
-
     private void writeQueue(JsonGenerator json, QueueStats queue) throws IOException {
         json.writeStringField("name", queue.name());
         json.writeNumberField("ready", queue.depth());
@@ -190,7 +156,7 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         if (queue.leasesRefused()) {
             json.writeBooleanField("leasesRefused", true);
         }
-        if (refusesSends(queue)) {
+        if (node.refusesSends(queue.name())) {
             json.writeBooleanField("sendsRefused", true);
         }
         NodeLoad.OfQueue load = node.load().of(queue.name());
@@ -200,11 +166,11 @@ public record Overview(InternalNode node, StatsHistory history, QueueDiagnostics
         if (load.diskRefused()) {
             json.writeBooleanField("diskRefused", true);
         }
-        String heldBackBy = diagnostics.of(queue).heldBackBy();
+        String heldBackBy = health.heldBackBy(queue);
         if (heldBackBy != null) {
             json.writeStringField("heldBackBy", heldBackBy);
         }
-        if (diagnostics.usesTenants(queue)) {
+        if (health.usesTenants(queue)) {
             json.writeBooleanField("usesTenants", true);
         }
         writeRedrives(json, node.runningRedrives(queue.name()));

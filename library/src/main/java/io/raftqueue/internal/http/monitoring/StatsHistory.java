@@ -6,7 +6,6 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.internal.http.monitoring.QueueHistory.Point;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueChanges;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -14,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.LongSupplier;
 
 /**
  * Keeps the last 15 minutes of this node's stats, so that an operator who opens the web UI during an incident can see
@@ -43,14 +41,9 @@ public final class StatsHistory {
     private static final class Observed {
         final QueueHistory history = new QueueHistory();
         Point latest = Point.ZERO;
-        long delivered = -1;
-
-        /** The time since which the queue has not delivered a message. */
-        long idleSinceNanos;
     }
 
     private final InternalNode node;
-    private final LongSupplier nanoTime;
 
     @GuardedBy("this")
     private final Deque<Sample> samples = new ArrayDeque<>();
@@ -75,9 +68,8 @@ public final class StatsHistory {
     @GuardedBy("this")
     private Point total = Point.ZERO;
 
-    public StatsHistory(InternalNode node, LongSupplier nanoTime) {
+    public StatsHistory(InternalNode node) {
         this.node = node;
-        this.nanoTime = nanoTime;
     }
 
     /** Records a sample. Call every {@link #INTERVAL_SECONDS} seconds. */
@@ -100,10 +92,7 @@ public final class StatsHistory {
 
     private synchronized void observe(QueueStats queue) {
         Observed known = observed.computeIfAbsent(queue.name(), name -> new Observed());
-        if (known.delivered != delivered(queue)) {
-            known.delivered = delivered(queue);
-            known.idleSinceNanos = nanoTime.getAsLong();
-        }
+        var unusedCount = node.countMoved(queue); // starts the background count before an operator asks
         setLatest(known, new Point(intervalCount, queue.sent(), queue.acked() + queue.taken(), queue.depth()));
         known.history.add(known.latest);
     }
@@ -142,10 +131,6 @@ public final class StatsHistory {
                 commits == null ? 0 : commits.seconds());
     }
 
-    private static long delivered(QueueStats queue) {
-        return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
-    }
-
     /** Returns the samples, oldest first. */
     synchronized List<Sample> samples() {
         return List.copyOf(samples);
@@ -165,13 +150,5 @@ public final class StatsHistory {
             }
         }
         return found;
-    }
-
-    /** Returns how long the queue has not delivered a message, as observed by this server. */
-    synchronized Duration idleTime(QueueStats queue) {
-        Observed known = observed.get(queue.name());
-        return known == null || known.delivered != delivered(queue)
-                ? Duration.ZERO
-                : Duration.ofNanos(nanoTime.getAsLong() - known.idleSinceNanos);
     }
 }

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.internal.health.QueueDiagnostics;
+import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
@@ -24,10 +24,10 @@ public record RestApi(InternalNode node) implements Protocol {
             clients.verifyPutBacks();
         }
         server.scheduler().every(1, () -> AdminRoutes.reportLoad(node, server.inFlight()));
-        var recent = new StatsHistory(node, System::nanoTime);
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
-        new WebUiRoutes(new Overview(node, recent, diagnostics), reports).addTo(routes);
+        var recent = new StatsHistory(node);
+        var health = HealthMonitor.of(node);
+        new WebUiRoutes(new Overview(node, recent, health), reports).addTo(routes);
         server.scheduler().every(StatsHistory.INTERVAL_SECONDS, recent::recordSample);
-        server.scheduler().every(QueueDiagnostics.INTERVAL_SECONDS, diagnostics::examine);
+        server.scheduler().every(1, health::tick);
     }
 }

@@ -163,6 +163,10 @@ final class NodeMetrics {
         if (f.usage().diskLimit() >= 0) {
             put(values, NodeFigure.BACKLOG_DISK_LIMIT_BYTES, f.usage().diskLimit());
         }
+        int findings = source.damage().findings();
+        if (findings > 0) {
+            values.put(RepairFigures.FINDINGS, (double) findings);
+        }
         LogDamage.Status damage = source.damage().status();
         values.put(
                 RepairFigures.DAMAGED_FILES, damage.files() + (source.damage().isSnapshotDamaged() ? 1.0 : 0.0));

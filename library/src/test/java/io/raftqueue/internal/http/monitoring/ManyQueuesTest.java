@@ -12,7 +12,6 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.health.QueueDiagnostics;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.jmx.NodeBeans;
 import java.lang.management.ManagementFactory;
@@ -81,15 +80,13 @@ class ManyQueuesTest {
     @Test
     void periodicTasksSkipIdleQueues() {
         long limit = 32L * QUEUES; // the stats of a queue alone take five times as much
-        assertThat(allocatedBy(new StatsHistory(InternalNode.of(node), System::nanoTime)::recordSample))
-                .isLessThan(limit);
-        assertThat(allocatedBy(new QueueDiagnostics(InternalNode.of(node), System::nanoTime)::examine))
+        assertThat(allocatedBy(new StatsHistory(InternalNode.of(node))::recordSample))
                 .isLessThan(limit);
     }
 
     @Test
     void historyCoversIdleAndBusyIntervals() {
-        var history = new StatsHistory(InternalNode.of(node), System::nanoTime);
+        var history = new StatsHistory(InternalNode.of(node));
         RaftQueue<String> queue = queue("charted");
         queue.send("a");
         for (int sample = 0; sample < 2 * QueueHistory.CAPACITY + 10; sample++) {

@@ -1,0 +1,175 @@
+package io.raftqueue.internal.health;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueStats;
+import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.spi.QueueChanges;
+import io.raftqueue.internal.spi.RepairFigures;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Finds the beginnings and the ends of a node's problems. It skips the queues whose problems cannot have changed. Not thread-safe. */
+public final class ProblemTracker {
+    /** A queue may hover at a limit, so a problem ends only this many checks after it was last seen. */
+    static final int CLEAR_CHECKS = 3;
+
+    /** A changed queue is watched until the sampler has seen the change. */
+    static final int WATCH_CHECKS = 3;
+
+    /** Stands for the node among the queues. No queue can have this name. */
+    private static final String NODE = "";
+
+    /**
+     * The beginning or the end of a problem.
+     *
+     * @param id its kind and what it concerns, such as {@code nobody-takes orders}; the same at both
+     * @param issue the problem as it was last seen
+     */
+    public record Change(boolean began, String id, HealthIssue issue) {}
+
+    private record Seen(HealthIssue issue, long check) {}
+
+    private final HealthMonitor health;
+    private final InternalNode node;
+    private final Consumer<Change> listener;
+
+    /** The problems that have begun, by queue and id. */
+    private final Map<String, Map<String, Seen>> active = new HashMap<>();
+
+    /** The queues to check, each with the number of its last check. */
+    private final Map<String, Long> watched = new HashMap<>();
+
+    private final Map<String, Long> bytes = new HashMap<>();
+    private long totalBytes;
+    private long version;
+    private double damageFindings;
+
+    /** Counts only the checks with a leader. Without one, most problems are hidden rather than solved, so none ends. */
+    private long check;
+
+    private Set<String> nodeProblems = Set.of();
+
+    public ProblemTracker(HealthMonitor health, Consumer<Change> listener) {
+        this.health = health;
+        this.node = health.node;
+        this.listener = listener;
+    }
+
+    /** Reports what has changed since the previous call. Call every second. */
+    public void check() {
+        NodeStatus status = node.status();
+        check += status.leaderId() == null ? 0 : 1;
+        watchChangedQueues();
+        checkNode(status);
+        if (status.leaderId() != null && !watched.isEmpty()) {
+            checkQueues(status);
+        }
+    }
+
+    private void watchChangedQueues() {
+        QueueChanges changes = node.queueChanges(version);
+        for (String queue : changes.deletedOf(bytes.keySet())) {
+            totalBytes -= bytes.getOrDefault(queue, 0L);
+            bytes.remove(queue);
+            watch(queue);
+        }
+        for (QueueStats queue : changes.changed()) {
+            totalBytes += queue.bytes() - bytes.getOrDefault(queue.name(), 0L);
+            bytes.put(queue.name(), queue.bytes());
+            watch(queue.name());
+        }
+        version = changes.version();
+    }
+
+    private void watch(String queue) {
+        watched.put(queue, check + WATCH_CHECKS);
+    }
+
+    private void checkNode(NodeStatus status) {
+        Map<String, HealthIssue> found = new LinkedHashMap<>();
+        for (HealthIssue issue : health.ofNode(status, totalBytes)) {
+            if (issue.subjects().isEmpty()) {
+                found.put(issue.kind(), issue);
+            }
+            issue.subjects().forEach(subject -> found.put(issue.kind() + " " + subject, issue));
+            issue.queues().forEach(this::watch);
+        }
+        if (!found.keySet().equals(nodeProblems)) { // a shortage, for example, also affects queues that do not change
+            nodeProblems = found.keySet();
+            bytes.keySet().forEach(this::watch);
+        }
+        double findings = status.figures().getOrDefault(RepairFigures.FINDINGS, 0.0);
+        if (findings > damageFindings) {
+            damageFindings = findings;
+            found.putIfAbsent(NodeHealth.DAMAGED_FILES, NodeHealth.repairedDamage(status));
+        }
+        update(NODE, found);
+    }
+
+    private void checkQueues(NodeStatus status) {
+        List<QueueStats> queues = new ArrayList<>();
+        for (String name : List.copyOf(watched.keySet())) {
+            QueueStats queue = node.queueStats(name);
+            if (queue == null) {
+                update(name, Map.of());
+            } else {
+                queues.add(queue);
+            }
+        }
+        QueueReport report = health.ofQueues(status, queues, any -> true);
+        for (QueueStats queue : queues) {
+            Map<String, HealthIssue> found = new LinkedHashMap<>();
+            for (HealthIssue issue : report.issuesOf(queue)) {
+                List<String> names = Stream.concat(Stream.of(queue.name()), issue.queues().stream())
+                        .distinct()
+                        .toList();
+                found.putIfAbsent(issue.kind() + " " + String.join(" ", names), issue);
+            }
+            update(queue.name(), found);
+            if (dependsOnTime(queue) || dependsOnOthers(queue, report)) {
+                watch(queue.name());
+            }
+        }
+        watched.values().removeIf(last -> last <= check);
+    }
+
+    private boolean dependsOnTime(QueueStats queue) {
+        return health.diagnostics.isPending(queue)
+                || (queue.depth() > 0 && !QueueHealth.isOverdue(queue, health.diagnostics.idleTime(queue)));
+    }
+
+    private boolean dependsOnOthers(QueueStats queue, QueueReport report) {
+        return report.topics().isTopic(queue)
+                || (queue.settings().deadLetterQueue() != null && queue.dead() + report.moved(queue) > 0)
+                || queue.leasesRefused()
+                || node.refusesSends(queue.name());
+    }
+
+    private void update(String owner, Map<String, HealthIssue> found) {
+        Map<String, Seen> known = active.computeIfAbsent(owner, unused -> new LinkedHashMap<>());
+        found.forEach((id, issue) -> {
+            if (known.put(id, new Seen(issue, check)) == null) {
+                listener.accept(new Change(true, id, issue));
+            }
+        });
+        for (var each = known.entrySet().iterator(); each.hasNext(); ) {
+            var problem = each.next();
+            if (check - problem.getValue().check() >= CLEAR_CHECKS) {
+                listener.accept(
+                        new Change(false, problem.getKey(), problem.getValue().issue()));
+                each.remove();
+            }
+        }
+        if (known.isEmpty()) {
+            active.remove(owner);
+        } else if (known.size() > found.size() && !owner.equals(NODE)) {
+            watch(owner);
+        }
+    }
+}
