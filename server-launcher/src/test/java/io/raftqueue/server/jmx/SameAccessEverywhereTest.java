@@ -762,6 +762,10 @@ class SameAccessEverywhereTest {
         await().atMost(WAIT)
                 .untilAsserted(() -> assertThat(server.connect("reader").getAttribute(bean, "DeadMoved", null))
                         .isEqualTo(1L));
+        assertThat((String) server.connect("reader").getAttribute(bean, "ActiveProblems", null))
+                .contains("1 dead letter in");
+        assertThat((String) restricted.getAttribute(bean, "ActiveProblems", null))
+                .doesNotContain("dead letter");
     }
 
     @Test
