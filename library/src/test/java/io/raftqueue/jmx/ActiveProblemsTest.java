@@ -253,8 +253,7 @@ class ActiveProblemsTest {
     }
 
     static void aBacklogAndAHangingHandler() throws Exception {
-        try (RaftNode node = RaftNode.temporary();
-                NodeBeans unusedBeans = NodeBeans.register(node)) {
+        try (RaftNode node = RaftNode.temporary()) {
             var console = new Console(node);
             assertThat(SERVER.getMBeanInfo(console.bean).getAttributes()[0].getName())
                     .isEqualTo("ActiveProblems");
