@@ -2,6 +2,7 @@ package io.raftqueue.codec;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import io.raftqueue.internal.codec.RoundTripCheck;
 import java.io.IOException;
@@ -11,7 +12,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Lets a {@link RoundTripCheck} use Jackson 2. */
-record Jackson2Mapper(ObjectMapper mapper) implements RoundTripCheck.Mapper {
+record Jackson2Mapper(ObjectMapper mapper, ObjectReader reader) implements RoundTripCheck.Mapper {
     @Override
     public byte[] write(Object value) throws IOException {
         return mapper.writeValueAsBytes(value);
@@ -19,7 +20,7 @@ record Jackson2Mapper(ObjectMapper mapper) implements RoundTripCheck.Mapper {
 
     @Override
     public @Nullable Object read(byte[] json, Type type) throws IOException {
-        return mapper.readValue(json, mapper.constructType(type));
+        return reader.forType(mapper.constructType(type)).readValue(json);
     }
 
     @Override

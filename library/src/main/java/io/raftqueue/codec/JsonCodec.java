@@ -57,7 +57,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     private static final Map<@Nullable ClassLoader, SoftReference<Defaults>> DEFAULTS =
             Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** Null if the codec uses the default mapper. */
+    /** As the application passed it, or null if the codec uses the default mapper. */
     private final @Nullable ObjectMapper customMapper;
 
     private final JsonWriters writers;
@@ -68,16 +68,16 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     /** Cached, because each remembers what it has checked and reported. */
     private final Map<Type, PayloadCodec<?>> resultCodecs = new ConcurrentHashMap<>();
 
-    private JsonCodec(ObjectMapper mapper, Type payloadType, boolean custom) {
-        this.customMapper = custom ? mapper : null;
+    private JsonCodec(ObjectMapper mapper, Type payloadType, @Nullable ObjectMapper customMapper) {
+        this.customMapper = customMapper;
         JavaType type = mapper.constructType(payloadType);
-        ObjectMapper corrected = custom ? ReadCorrections.copyOf(mapper) : mapper;
-        this.reader = corrected.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        ObjectReader corrected = customMapper == null ? mapper.reader() : ReadCorrections.readerOf(mapper);
+        this.reader = corrected.forType(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         // The corrections must not change which writer is chosen, and with it the bytes.
         ObjectReader uncorrected = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         this.writers = new JsonWriters(mapper, type, json -> read(uncorrected, json));
-        this.mapper = new Jackson2Mapper(corrected);
-        this.roundTrip = new RoundTripCheck(payloadType, this.mapper);
+        this.mapper = new Jackson2Mapper(mapper, corrected);
+        this.roundTrip = new RoundTripCheck(payloadType, this.mapper, customMapper == null ? mapper : customMapper);
     }
 
     /** Returns a codec for a class, using the default mapper. Such codecs are cached, so repeating the call is cheap. */
@@ -95,14 +95,14 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
 
     /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type, true);
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type, mapper);
     }
 
     /**
      * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the given mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType(), true);
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType(), mapper);
     }
 
     /**
@@ -125,7 +125,8 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
             codec = new JsonResultCodec<R>(
                     type,
                     withDefaultMapper(loader, type),
-                    new JsonCodec<>(customMapper, type, true),
+                    new JsonCodec<>(mapper.mapper(), type, customMapper),
+                    customMapper,
                     other -> forResults(loader, other));
             resultCodecs.put(type, codec);
         }
@@ -152,7 +153,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         }
         JsonCodec<?> codec = defaults.codecs().get(type);
         if (codec == null) { // not computeIfAbsent: a module may ask for another codec meanwhile
-            codec = new JsonCodec<>(defaults.mapper(), type, false);
+            codec = new JsonCodec<>(defaults.mapper(), type, null);
             defaults.codecs().put(type, codec);
         }
         return (JsonCodec<T>) codec;

@@ -23,35 +23,43 @@ final class JsonResultCodec<R> implements PayloadCodec<R> {
     private final JsonCodec<R> custom;
     private final RoundTripCheck roundTrip;
 
-    JsonResultCodec(Type type, JsonCodec<R> standard, JsonCodec<R> custom, Function<Type, PayloadCodec<?>> readers) {
+    JsonResultCodec(
+            Type type,
+            JsonCodec<R> standard,
+            JsonCodec<R> custom,
+            Object owner,
+            Function<Type, PayloadCodec<?>> readers) {
         this.standard = standard;
         this.custom = custom;
-        this.roundTrip = new RoundTripCheck(type, new RoundTripCheck.Mapper() {
-            @Override
-            public byte[] write(Object value) throws IOException {
-                try {
-                    return standard.mapper().write(value);
-                } catch (IOException needsCustomMapper) {
-                    return custom.mapper().write(value);
-                }
-            }
+        this.roundTrip = new RoundTripCheck(
+                type,
+                new RoundTripCheck.Mapper() {
+                    @Override
+                    public byte[] write(Object value) throws IOException {
+                        try {
+                            return standard.mapper().write(value);
+                        } catch (IOException needsCustomMapper) {
+                            return custom.mapper().write(value);
+                        }
+                    }
 
-            @Override
-            public Object read(byte[] json, Type as) throws Exception {
-                return readers.apply(as)
-                        .decode(new EncodedMessage(0, json, "application/json", Map.of(), Instant.EPOCH, null));
-            }
+                    @Override
+                    public Object read(byte[] json, Type as) throws Exception {
+                        return readers.apply(as)
+                                .decode(new EncodedMessage(0, json, "application/json", Map.of(), Instant.EPOCH, null));
+                    }
 
-            @Override
-            public @Nullable Class<?> mixIn(Class<?> target) {
-                return custom.mapper().mixIn(target);
-            }
+                    @Override
+                    public @Nullable Class<?> mixIn(Class<?> target) {
+                        return custom.mapper().mixIn(target);
+                    }
 
-            @Override
-            public String describe(Throwable failure) {
-                return custom.mapper().describe(failure);
-            }
-        });
+                    @Override
+                    public String describe(Throwable failure) {
+                        return custom.mapper().describe(failure);
+                    }
+                },
+                owner);
     }
 
     @Override

@@ -43,7 +43,6 @@ final class JsonWriters {
         Class<?> runtimeClass = value.getClass();
         ObjectWriter declaredWriter = mapper.writerFor(type);
         if (writesAll(runtimeClass)) {
-
             return declaredWriter;
         }
         ObjectWriter runtimeWriter = mapper.writer();
@@ -60,7 +59,6 @@ final class JsonWriters {
                     runtimeTrial.problem());
             return declaredWriter;
         }
-
         return runtimeWriter;
     }
 
@@ -91,7 +89,7 @@ final class JsonWriters {
             if (!written && Jackson3Guard.isRefusal(e)) {
                 throw e; // falling back to the declared type would drop the content
             }
-            return new Trial(written, new Jackson2Mapper(mapper).describe(e));
+            return new Trial(written, new Jackson2Mapper(mapper, mapper.reader()).describe(e));
         }
     }
 }

@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.InjectableValues;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.jsontype.NamedType;
 import io.raftqueue.internal.codec.ReadCorrections;
 import java.math.BigInteger;
 import java.net.URL;
@@ -265,14 +268,28 @@ class JsonCodecTest {
                 .isEqualTo(20);
     }
 
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+    interface Plugin {}
+
+    static class Export implements Plugin {
+        @JacksonInject("region")
+        String region = "";
+    }
+
+    /** Not through a codec, which copies every mapper if Jackson 3 is on the class path, as it is here. */
     @Test
-    void aMapperThatChangedSinceAnEarlierCodecIsCopiedAgain() {
+    void settingsThatChangedSinceAnEarlierCodecApply() throws Exception {
         var mapper = new ObjectMapper();
-        ObjectMapper first = ReadCorrections.copyOf(mapper);
-        assertThat(ReadCorrections.copyOf(mapper)).isSameAs(first);
+        ReadCorrections.readerOf(mapper);
+        mapper.registerSubtypes(new NamedType(Export.class, "export"));
+        mapper.setInjectableValues(new InjectableValues.Std().addValue("region", "west"));
+        mapper.enable(JsonParser.Feature.ALLOW_SINGLE_QUOTES);
+        assertThat(ReadCorrections.readerOf(mapper).readValue("{'@type':'export'}", Plugin.class))
+                .isInstanceOfSatisfying(
+                        Export.class, export -> assertThat(export.region).isEqualTo("west"));
         mapper.findAndRegisterModules();
-        assertThat(ReadCorrections.copyOf(mapper).getRegisteredModuleIds())
-                .containsAll(mapper.getRegisteredModuleIds());
+        assertThat(ReadCorrections.readerOf(mapper).readValue("0", Instant.class))
+                .isEqualTo(Instant.EPOCH);
     }
 
     @Test

@@ -53,7 +53,7 @@ final class CodecConfiguration {
         private static PayloadCodec<Object> codec(JsonMapper mapper, Type type, ObjectWriter writer) {
             ObjectReader reader =
                     mapper.readerFor(mapper.constructType(type)).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-            var roundTrip = new RoundTripCheck(type, new Jackson3Mapper(mapper));
+            var roundTrip = new RoundTripCheck(type, new Jackson3Mapper(mapper), mapper);
             PayloadCodec.Encoder<Object> encoder = value -> {
                 byte[] json = writer.writeValueAsBytes(value);
                 roundTrip.check(value, json);

@@ -21,10 +21,16 @@ import org.jspecify.annotations.Nullable;
  * compares only an ID. A difference names a property, but never a value or the key of a map.
  */
 final class PayloadComparison {
+    /** An element of a set that has no equal copy is compared with every copy, so only this many are. */
+    private static final int MAX_SEARCHES = 8;
+
     private final PayloadFields fields;
     private final Set<Object> ancestors = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** Bounds the time for graphs, and for sets whose elements must be matched by trying all pairs. */
+    /** The fields being compared. A recursive field keeps its first path, or each depth would be reported. */
+    private final Map<Field, String> paths = new HashMap<>();
+
+    /** Bounds the time for large payloads and graphs. */
     private int remainingSteps = 100_000;
 
     PayloadComparison(PayloadFields fields) {
@@ -36,7 +42,7 @@ final class PayloadComparison {
         return remainingSteps > 0;
     }
 
-    /** @param compared selects among the fields of {@code sent} itself */
+    /** @param compared selects among the fields of {@code sent} itself, or of its elements */
     @SuppressWarnings("ReferenceEquality") // a shared object, such as a logger, needs no comparison
     Set<String> differences(String path, @Nullable Object sent, @Nullable Object received, Predicate<Field> compared) {
         Set<String> found = new TreeSet<>();
@@ -44,7 +50,7 @@ final class PayloadComparison {
         if (sent == null || received == null) {
             return sent == null && received == null ? found : Set.of(name + (sent == null ? " changes" : " is lost"));
         }
-        if (sent == received || --remainingSteps <= 0 || !ancestors.add(sent)) {
+        if (sent == received || --remainingSteps <= 0 || mayBeLazy(sent, received) || !ancestors.add(sent)) {
             return found;
         }
         Collection<?> before = PayloadFields.elements(sent);
@@ -60,7 +66,7 @@ final class PayloadComparison {
             } else if (before.size() != after.size()) {
                 found.add(name + " changes its size");
             } else {
-                compareElements(sent instanceof Map.Entry ? path : path + "[]", before, after, found);
+                compareElements(sent instanceof Map.Entry ? path : path + "[]", before, after, compared, found);
             }
         } else if (sent.getClass().isArray() || PayloadFields.isOpaque(sent.getClass())) {
             if (!isSameValue(sent, received)) {
@@ -77,11 +83,15 @@ final class PayloadComparison {
             for (Field field : fields.of(sent.getClass())) {
                 boolean present = field.getDeclaringClass().isInstance(received);
                 if ((present || related) && compared.test(field)) {
+                    String own = child(path, field);
+                    String outer = paths.putIfAbsent(field, own);
                     Set<String> inField = differences(
-                            child(path, field),
+                            outer == null ? own : outer,
                             PayloadFields.read(field, sent),
-                            present ? PayloadFields.read(field, received) : null);
-                    if (!inField.isEmpty() && (PayloadFields.isExposed(field) || !sent.equals(received))) {
+                            present ? PayloadFields.read(field, received) : null,
+                            inner -> !PayloadFields.excludesByName(field, inner));
+                    paths.remove(field, own);
+                    if (!inField.isEmpty() && (fields.isExposed(field) || !sent.equals(received))) {
                         found.addAll(inField);
                     }
                 }
@@ -99,20 +109,38 @@ final class PayloadComparison {
         return path.isEmpty() ? field.getName() : path + "." + field.getName();
     }
 
-    private void compareElements(String path, Collection<?> sent, Collection<?> received, Set<String> found) {
+    /**
+     * A generated proxy keeps its state elsewhere. Another library's collection that arrives empty may not have been
+     * written, and asking for its size could load it from a database.
+     */
+    private static boolean mayBeLazy(Object sent, Object received) {
+        Class<?> type = sent.getClass();
+        if (type == received.getClass() || PayloadFields.isOpaque(type)) {
+            return false;
+        }
+        Collection<?> content = PayloadFields.elements(received);
+        return content == null ? type.getSimpleName().contains("$") : content.isEmpty();
+    }
+
+    private void compareElements(
+            String path, Collection<?> sent, Collection<?> received, Predicate<Field> compared, Set<String> found) {
         if (!(received instanceof Set)) {
             Iterator<?> copies = received.iterator();
-            sent.forEach(element -> found.addAll(differences(path, element, copies.next())));
+            sent.forEach(element -> found.addAll(differences(path, element, copies.next(), compared)));
             return;
         }
         Map<@Nullable Object, @Nullable Object> byKey = new HashMap<>();
         received.forEach(copy -> byKey.put(key(copy), copy));
+        int searches = 0;
         for (Object element : sent) {
             Collection<?> candidates =
                     byKey.containsKey(key(element)) ? Collections.singletonList(byKey.get(key(element))) : received;
+            if (candidates.size() > 1 && ++searches > MAX_SEARCHES) {
+                continue;
+            }
             Set<String> fewest = null;
             for (Object candidate : candidates) {
-                Set<String> next = differences(path, element, candidate);
+                Set<String> next = differences(path, element, candidate, compared);
                 fewest = fewest == null || next.size() < fewest.size() ? next : fewest;
                 if (next.isEmpty()) {
                     break;

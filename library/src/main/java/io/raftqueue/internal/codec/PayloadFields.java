@@ -1,5 +1,6 @@
 package io.raftqueue.internal.codec;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonBackReference;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class PayloadFields {
     private final Function<Class<?>, @Nullable Class<?>> mixIns;
     private final Map<Class<?>, List<Field>> byClass = new ConcurrentHashMap<>();
+    private final Map<Field, Boolean> exposed = new ConcurrentHashMap<>();
 
     PayloadFields(Function<Class<?>, @Nullable Class<?>> mixIns) {
         this.mixIns = mixIns;
@@ -63,14 +65,26 @@ final class PayloadFields {
 
     private static boolean declaresExclusion(Class<?> type, Field field) {
         String name = field.getName();
-        JsonIgnoreProperties ignored = type.getAnnotation(JsonIgnoreProperties.class);
-        JsonIncludeProperties included = type.getAnnotation(JsonIncludeProperties.class);
-        return (ignored != null && List.of(ignored.value()).contains(name))
-                || (included != null && !List.of(included.value()).contains(name))
+        return excludesByName(type, field)
                 || Stream.of(type.getDeclaredFields())
                         .anyMatch(same -> same.getName().equals(name) && isIgnored(same))
                 || Stream.of(type.getDeclaredMethods())
-                        .anyMatch(method -> accesses(method, field) && isIgnored(method));
+                        .anyMatch(method -> isIgnored(method) && accesses(method, field));
+    }
+
+    /** Whether the annotations of a class, or of a field that holds the object, exclude one of its fields. */
+    static boolean excludesByName(AnnotatedElement holder, Field field) {
+        JsonIgnoreProperties ignored = holder.getAnnotation(JsonIgnoreProperties.class);
+        JsonIncludeProperties included = holder.getAnnotation(JsonIncludeProperties.class);
+        return (ignored != null && names(ignored.value(), field))
+                || (included != null && !names(included.value(), field));
+    }
+
+    /** Allows for a naming strategy. */
+    private static boolean names(String[] properties, Field field) {
+        String name = field.getName().replace("_", "");
+        return Stream.of(properties)
+                .anyMatch(each -> each.replace("_", "").replace("-", "").equalsIgnoreCase(name));
     }
 
     private static boolean isIgnored(AnnotatedElement member) {
@@ -78,11 +92,16 @@ final class PayloadFields {
         JsonProperty property = member.getAnnotation(JsonProperty.class);
         return (ignore != null && ignore.value())
                 || (property != null && property.access() == JsonProperty.Access.WRITE_ONLY)
+                || member.isAnnotationPresent(JacksonInject.class)
                 || member.isAnnotationPresent(JsonBackReference.class);
     }
 
     /** Whether other classes can see the field, unlike a cached hash code. */
-    static boolean isExposed(Field field) {
+    boolean isExposed(Field field) {
+        return exposed.computeIfAbsent(field, PayloadFields::findExposed);
+    }
+
+    private static boolean findExposed(Field field) {
         return !Modifier.isPrivate(field.getModifiers())
                 || Stream.of(field.getDeclaringClass().getMethods())
                         .anyMatch(method ->

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
@@ -23,19 +24,22 @@ import java.sql.Date;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Corrects two cases in which Jackson 2 misreads its own output. Nothing is written differently. */
 public final class ReadCorrections extends BeanDeserializerModifier {
-    private record Copy(List<Object> configuration, ObjectMapper mapper) {}
-
-    /** A copy starts with empty caches, and some programs create a codec for every send. */
-    private static final Map<ObjectMapper, SoftReference<Copy>> COPIES =
+    /**
+     * By the context, which holds a mapper's deserializers. A copy starts with empty caches, and some programs create a
+     * codec for every send.
+     */
+    private static final Map<DeserializationContext, SoftReference<ObjectMapper>> COPIES =
             Collections.synchronizedMap(new WeakHashMap<>());
 
     private ReadCorrections() {}
@@ -44,21 +48,21 @@ public final class ReadCorrections extends BeanDeserializerModifier {
         return new SimpleModule(ReadCorrections.class.getName()).setDeserializerModifier(new ReadCorrections());
     }
 
-    /** Returns a corrected copy of an application's mapper. */
-    public static ObjectMapper copyOf(ObjectMapper mapper) {
-        List<Object> configuration =
-                List.of(mapper.getDeserializationConfig(), mapper.getDeserializationContext(), mapper.mixInCount());
-        SoftReference<Copy> cached = COPIES.get(mapper);
-        Copy copy = cached == null ? null : cached.get();
-        if (copy == null || !copy.configuration().equals(configuration)) {
+    /** Returns a corrected reader with the current settings of an application's mapper. */
+    public static ObjectReader readerOf(ObjectMapper mapper) {
+        SoftReference<ObjectMapper> cached = COPIES.get(mapper.getDeserializationContext());
+        ObjectMapper copy = cached == null ? null : cached.get();
+        if (copy == null) {
             try {
-                copy = new Copy(configuration, mapper.copy().registerModule(module()));
+                copy = mapper.copy().registerModule(module());
             } catch (IllegalStateException e) { // a subclass that cannot be copied; its senders are warned instead
-                return mapper;
+                return mapper.reader();
             }
-            COPIES.put(mapper, new SoftReference<>(copy));
+            COPIES.put(mapper.getDeserializationContext(), new SoftReference<>(copy));
         }
-        return copy.mapper();
+        return copy.reader(mapper.getInjectableValues())
+                .with(mapper.getDeserializationConfig())
+                .with(mapper.getFactory());
     }
 
     @Override
@@ -100,7 +104,7 @@ public final class ReadCorrections extends BeanDeserializerModifier {
 
     /**
      * Jackson adds to the collection of a getter without a setter. That is wrong if the getter derives it from other
-     * properties, and so already returns the content.
+     * properties, and so already returns the content. Jackson goes first, so that what it reads correctly stays so.
      */
     private static final class GetterOnly extends SettableBeanProperty.Delegating {
         private final PayloadFields fields;
@@ -126,14 +130,31 @@ public final class ReadCorrections extends BeanDeserializerModifier {
                 return;
             }
             TokenBuffer json = context.bufferAsCopyOfValue(parser);
-            boolean derived;
+            List<Object> before = new ArrayList<>(content);
             try {
-                derived = isSame(current, delegate.deserialize(json.asParserOnFirstToken(), context));
-            } catch (JsonMappingException e) { // Jackson can fill collections that it cannot create, or fails again
-                derived = false;
-            }
-            if (!derived) {
                 delegate.deserializeAndSet(json.asParserOnFirstToken(), context, bean);
+            } catch (JsonMappingException | UnsupportedOperationException e) { // it may be unmodifiable
+                if (!isSame(current, delegate.deserialize(json.asParserOnFirstToken(), context))) {
+                    throw e;
+                }
+            }
+            if (getMember().getValue(bean) instanceof Collection<?> after && after.size() == 2 * before.size()) {
+                undoDoubling(before, after);
+            }
+        }
+
+        @SuppressWarnings("unchecked") // the collection gets its own elements back
+        private void undoDoubling(List<Object> before, Collection<?> after) {
+            Collection<Object> original = before;
+            Collection<Object> added = new ArrayList<Object>(after).subList(before.size(), after.size());
+            if (after instanceof Set) {
+                original = new HashSet<>(before);
+                added = new HashSet<>(after);
+                added.removeAll(original);
+            }
+            if (isSame(original, added)) {
+                after.clear();
+                ((Collection<Object>) after).addAll(before);
             }
         }
 

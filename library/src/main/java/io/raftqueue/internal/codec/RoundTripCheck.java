@@ -8,9 +8,11 @@ import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,9 @@ import org.slf4j.LoggerFactory;
 public final class RoundTripCheck {
     private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.codec.JsonCodec");
     private static final int MAX_PARTS = 256;
+
+    /** Outlives a codec, because some programs create one for every send. Names retain no class loader. */
+    private static final Map<Object, Set<String>> REPORTED = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The operations of a JSON mapper. */
     public interface Mapper {
@@ -40,8 +45,11 @@ public final class RoundTripCheck {
     private final Mapper mapper;
     private final PayloadFields fields;
     private final Map<Class<?>, History> histories = new ConcurrentHashMap<>();
+    private final Set<String> reported;
 
-    public RoundTripCheck(Type declared, Mapper mapper) {
+    /** Checks with the same {@code owner}, which is the application's mapper, do not repeat each other's warnings. */
+    public RoundTripCheck(Type declared, Mapper mapper, Object owner) {
+        this.reported = REPORTED.computeIfAbsent(owner, absent -> ConcurrentHashMap.newKeySet());
         this.declared = declared;
         this.mapper = mapper;
         this.fields = new PayloadFields(mapper::mixIn);
@@ -49,7 +57,6 @@ public final class RoundTripCheck {
 
     private final class History {
         final PayloadShapes shapes = new PayloadShapes(fields);
-        final Set<String> reported = ConcurrentHashMap.newKeySet();
 
         /** Not synchronized: a lost update only moves a sample. */
         long sends;
@@ -65,9 +72,11 @@ public final class RoundTripCheck {
             // Ever rarer samples find what depends on a value, such as the nanoseconds of a Timestamp.
             long number = ++history.sends;
             if (history.shapes.add(payload, number) || Long.bitCount(number) == 1) {
-                new Trial(payload, history.reported).run(json);
+                new Trial(payload).run(json);
             }
-        } catch (RuntimeException | LinkageError | StackOverflowError e) { // a diagnosis must not fail a send
+        } catch (OutOfMemoryError e) {
+            throw e; // not a problem of the payload class
+        } catch (Exception | Error e) { // a diagnosis must not fail a send
             LOG.debug(
                     "a payload of {} cannot be compared with its copy: {}",
                     payload.getClass().getName(),
@@ -85,14 +94,17 @@ public final class RoundTripCheck {
 
     private final class Trial {
         private final Object payload;
-        private final Set<String> reported;
         private final Set<String> found = new TreeSet<>();
         private final PayloadComparison comparison = new PayloadComparison(fields);
         private int parts;
 
-        Trial(Object payload, Set<String> reported) {
+        Trial(Object payload) {
             this.payload = payload;
-            this.reported = reported;
+        }
+
+        private boolean isNew(String problem) {
+            return reported.add(
+                    declared.getTypeName() + " " + payload.getClass().getName() + " " + problem);
         }
 
         void run(byte[] json) {
@@ -100,14 +112,15 @@ public final class RoundTripCheck {
             if (declared.equals(Object.class)
                     || (declared.equals(type) && type.getTypeParameters().length == 0)
                     || declared instanceof PayloadTypes.Generic) {
-                compareAsOwnClass("", payload, json);
+                // With default typing, the JSON of an Object has a type id that its own class does not expect.
+                compareAsOwnClass("", payload, declared.equals(type) ? json : null);
             } else {
                 Object copy = copy(payload, json, declared, true);
                 if (copy != null) {
                     found.addAll(comparison.differences("", payload, copy));
                 }
             }
-            found.removeIf(difference -> !reported.add(difference));
+            found.removeIf(difference -> !isNew(difference));
             if (!found.isEmpty()) {
                 LOG.warn(
                         "payloads of {} are sent, but will not arrive equal: {}. A property needs a getter, a setter or"
@@ -158,7 +171,7 @@ public final class RoundTripCheck {
             } catch (Exception | Error e) { // another program may be able to read it
                 problem = mapper.describe(e);
             }
-            if (mustBeReadable && reported.add(type.getTypeName())) {
+            if (mustBeReadable && isNew(type.getTypeName())) {
                 LOG.warn(
                         "payloads of {} are sent, but a queue of {} cannot read them back: {}",
                         value.getClass().getTypeName(),
