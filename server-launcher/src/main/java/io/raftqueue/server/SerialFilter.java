@@ -13,6 +13,7 @@ final class SerialFilter {
     private static final ObjectInputFilter JMX = ObjectInputFilter.Config.createFilter("maxdepth=32;maxrefs=100000;"
             + "java.lang.*;java.math.*;java.util.*;javax.management.*;javax.management.openmbean.*;"
             + "javax.management.remote.*;javax.management.remote.rmi.*;javax.security.auth.Subject*;"
+            + "javax.management.relation.MBeanServerNotificationFilter;"
             + "java.rmi.MarshalledObject;java.rmi.server.*;java.rmi.dgc.*;!*");
 
     private SerialFilter() {}

@@ -15,7 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import javax.management.AttributeChangeNotificationFilter;
+import javax.management.NotificationFilterSupport;
 import javax.management.ObjectName;
+import javax.management.Query;
+import javax.management.relation.MBeanServerNotificationFilter;
 import org.junit.jupiter.api.Test;
 
 class SerialFilterTest {
@@ -62,5 +66,18 @@ class SerialFilterTest {
                 .hasCauseInstanceOf(InvalidClassException.class);
         assertThatThrownBy(() -> roundTripOnRmiThread(URI.create("http://example.org")))
                 .hasCauseInstanceOf(InvalidClassException.class);
+    }
+
+    @Test
+    void jmxMayReadTheStandardFiltersAndQueries() throws Exception {
+        var registrations = new MBeanServerNotificationFilter();
+        registrations.enableObjectName(new ObjectName("io.raftqueue:type=Node,node=node01"));
+        for (Object sent : List.of(
+                registrations,
+                new NotificationFilterSupport(),
+                new AttributeChangeNotificationFilter(),
+                Query.gt(Query.attr("Ready"), Query.value(0)))) {
+            assertThat(roundTripOnRmiThread(sent)).hasSameClassAs(sent);
+        }
     }
 }

@@ -42,15 +42,19 @@ public record Uri(List<String> path, List<Parameter> query) {
         return new Uri(path, query);
     }
 
+    /** @param text has one character for each byte of the request */
     private static String decode(String text, String where) {
-        if (text.indexOf('%') < 0) {
+        if (isPlain(text)) {
             return text;
         }
-        ByteBuffer bytes = ByteBuffer.allocate(text.length() * 3);
+        ByteBuffer bytes = ByteBuffer.allocate(text.length());
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
-            if (c != '%') {
-                bytes.put(String.valueOf(c).getBytes(StandardCharsets.UTF_8));
+            if (needsEscape(c)) {
+                throw Problem.MALFORMED.reject(
+                        where + " has a character that must be written as %%%02X".formatted((int) c));
+            } else if (c != '%') {
+                bytes.put((byte) c);
                 continue;
             }
             int high = i + 2 < text.length() ? hex(text.charAt(i + 1)) : -1;
@@ -66,6 +70,21 @@ public record Uri(List<String> path, List<Parameter> query) {
         } catch (CharacterCodingException e) {
             throw Problem.MALFORMED.reject(where + " is not UTF-8 after percent-decoding");
         }
+    }
+
+    private static boolean isPlain(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c == '%' || c > 127 || needsEscape(c)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** A proxy may end the URL at these characters, and would then see a different request. */
+    private static boolean needsEscape(char c) {
+        return c < ' ' || c == 127 || c == '#';
     }
 
     private static int hex(char c) {

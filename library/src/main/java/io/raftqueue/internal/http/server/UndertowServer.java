@@ -79,6 +79,8 @@ public record UndertowServer(
             .set(UndertowOptions.NO_REQUEST_TIMEOUT, NO_REQUEST_MILLIS)
             // Uri decodes the paths, strictly.
             .set(UndertowOptions.DECODE_URL, false)
+            // Curl does not escape a query, and Undertow would refuse it without a reason.
+            .set(UndertowOptions.ALLOW_UNESCAPED_CHARACTERS_IN_URL, true)
             .set(UndertowOptions.ENABLE_HTTP2, false)
             .getMap();
 
