@@ -82,7 +82,8 @@
     <release.name>${project.version}+${buildNumber}</release.name>
 
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
-    <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. -->
+    <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. It cannot be the default: its TCP rejects 5.4, which
+         would prevent the rolling upgrade of clusters with their own stack. -->
     <jgroups.version>5.4.13</jgroups.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>

@@ -8,6 +8,7 @@ import java.util.zip.CRC32;
 import org.jgroups.protocols.raft.ELECTION;
 import org.jgroups.protocols.raft.RAFT;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Refuses other releases of jgroups-raft: the hardened subclasses depend on the internals of one. */
 public final class TestedVersion {
@@ -48,27 +49,41 @@ public final class TestedVersion {
 
     /** With JGroups 4 or older, a node would fail with a linkage error that does not name the library. */
     private static void checkJGroups(ClassLoader loader) throws IOException {
-        var properties = new Properties();
-        try (InputStream metadata = loader.getResourceAsStream("JGROUPS_VERSION.properties")) {
-            if (metadata != null) {
-                properties.load(metadata);
-            }
-        }
-        String found = properties.getProperty("jgroups.version", "");
+        String found = property(loader, "JGROUPS_VERSION.properties", "jgroups.version");
         if (found.matches("[0-4]\\..*")) {
             throw new IllegalStateException("RaftQueue nodes need JGroups 5, and the class path has JGroups " + found
                     + ": depend on org.jgroups:jgroups 5.4 or 5.5");
         }
+        // Maven gives Infinispan our version if RaftQueue is declared first. Its linkage error would not name the
+        // cause.
+        String infinispan = property(loader, "META-INF/maven/org.infinispan/infinispan-core/pom.properties", "version");
+        if (found.startsWith("5.4.") && infinispan.matches("(1[6-9]|[2-9][0-9])\\..*")) {
+            LoggerFactory.getLogger(TestedVersion.class)
+                    .warn(
+                            "Infinispan {} needs JGroups 5.5 or later for clustered caches, and the class path has {}: declare"
+                                    + " Infinispan before RaftQueue, or depend on its version of org.jgroups:jgroups",
+                            infinispan,
+                            found);
+        }
+    }
+
+    /** Returns an empty string if the resource or the key is missing. */
+    private static String property(ClassLoader loader, String resource, String key) throws IOException {
+        var properties = new Properties();
+        try (InputStream in = loader.getResourceAsStream(resource)) {
+            if (in != null) {
+                properties.load(in);
+            }
+        }
+        return properties.getProperty(key, "");
     }
 
     private static @Nullable String version(ClassLoader loader) throws IOException {
-        try (InputStream metadata = loader.getResourceAsStream(METADATA);
-                InputStream code = loader.getResourceAsStream(RAFT_CLASS)) {
-            if (metadata != null) {
-                var properties = new Properties();
-                properties.load(metadata);
-                return properties.getProperty("version");
-            }
+        String declared = property(loader, METADATA, "version");
+        if (!declared.isEmpty()) {
+            return declared;
+        }
+        try (InputStream code = loader.getResourceAsStream(RAFT_CLASS)) {
             var crc = new CRC32();
             if (code != null) {
                 crc.update(code.readAllBytes());

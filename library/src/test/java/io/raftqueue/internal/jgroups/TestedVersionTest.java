@@ -1,13 +1,17 @@
 package io.raftqueue.internal.jgroups;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TestedVersionTest {
     @TempDir
@@ -41,5 +45,28 @@ class TestedVersionTest {
             assertThatThrownBy(() -> TestedVersion.check(loader))
                     .hasMessageContainingAll("has JGroups 4.2.30.Final", "depend on org.jgroups:jgroups ");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5.4.13.Final,16.3.3,1", "5.5.7.Final,16.3.3,0", "5.4.13.Final,15.2.6.Final,0"})
+    void jgroupsThatIsTooOldForInfinispanIsAWarning(String jgroups, String infinispan, int warnings)
+            throws IOException {
+        write(TestedVersion.METADATA, "version=1.1.4.Final");
+        write("JGROUPS_VERSION.properties", "jgroups.version=" + jgroups);
+        write("META-INF/maven/org.infinispan/infinispan-core/pom.properties", "version=" + infinispan);
+        try (var loader = new java.net.URLClassLoader(
+                        new java.net.URL[] {directory.toUri().toURL()}, null);
+                var log = new LoggedLines(TestedVersion.class)) {
+            TestedVersion.check(loader);
+            assertThat(log.drain())
+                    .hasSize(warnings)
+                    .allMatch(line -> line.matches("WARN Infinispan 16.3.3 .* depend on .*org.jgroups:jgroups.*"));
+        }
+    }
+
+    private void write(String resource, String text) throws IOException {
+        Path file = directory.resolve(resource);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, text);
     }
 }
