@@ -1146,6 +1146,22 @@ class WebUiTest {
         NODES.get(2).close();
         poll(page);
         assertThat(page.locator(".issues")).containsText("node03 is unreachable: one more failure stops the queue");
+        assertThat(page.locator(".members .role").last()).hasText("Unreachable");
+        for (int width : new int[] {320, 375, 721, 900, 1280}) {
+            page.setViewportSize(width, 800);
+            // The badge is that of a cluster with the voters option.
+            assertThat(page.locator(".members th, .members td, .members th > div > *")
+                            .evaluateAll("""
+        all => {
+          document.querySelectorAll('.members .vote').forEach(badge => badge.textContent = 'votes');
+          return all.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent);
+        }"""))
+                    .as("truncated cells at %d px", width)
+                    .isEqualTo(List.of());
+            assertThat(page.evaluate("document.querySelector('.members').getBoundingClientRect().right <= innerWidth"))
+                    .as("the table fits %d px", width)
+                    .isEqualTo(true);
+        }
 
         HTTPS.get(0).close();
         poll(page);
