@@ -12,11 +12,13 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
+import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import java.io.File;
 import java.util.List;
 
 /**
- * The jar's logging configuration. INFO lines of this package go to stdout without a prefix. Warnings, errors and the
+ * The jar's logging configuration. INFO lines of this package go to stdout without a prefix. Warnings, their ends, errors and the
  * audit log go to stderr with a timestamp. {@code -Dlogback.configurationFile=...} overrides it. Written in Java
  * because parsing XML adds 100 ms to every start.
  */
@@ -35,8 +37,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         context.getLogger(LogSetup.class.getPackageName()).setLevel(Level.INFO);
         // Logs certificate reloads.
         context.getLogger("io.raftqueue.internal.tls").setLevel(Level.INFO);
-        // Without a network, this class warns nine times about a missing address that is not needed here.
-        context.getLogger("org.jgroups.stack.Configurator").setLevel(Level.ERROR);
+
         // These warn whenever a member stops or pauses, which the node reports itself.
         for (String protocol : List.of("pbcast", "UNICAST3", "MERGE3", "FD_ALL3")) {
             context.getLogger("org.jgroups.protocols." + protocol).setLevel(Level.ERROR);
@@ -45,17 +46,25 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         var warnings = new ThresholdFilter();
         warnings.setLevel(Level.WARN.toString());
         root.addAppender(console(context, ConsoleTarget.SystemErr, "%d{" + TIMESTAMP + "} %level %msg%n", warnings));
-        var infoFilter = new ThresholdFilter();
-        infoFilter.setLevel(Level.INFO.toString());
-        var audit = context.getLogger("io.raftqueue.audit");
-        audit.setLevel(Level.INFO);
-        audit.setAdditive(false);
-        audit.addAppender(console(context, ConsoleTarget.SystemErr, "%d{" + TIMESTAMP + "} AUDIT %msg%n", infoFilter));
+        toStderr(context, "io.raftqueue.audit", "AUDIT %msg%n");
+        toStderr(context, ClusterEventLog.NOTICES, "%level %msg%n");
+        toStderr(context, FullQueueMonitor.class.getName(), "%level %msg%n");
+
         if (configurationFile != null) {
             context.getLogger(LogSetup.class)
                     .warn("-Dlogback.configurationFile={} does not exist and is ignored", configurationFile);
         }
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    /** Writes all lines of a logger from INFO up to stderr, with a timestamp. */
+    private static void toStderr(LoggerContext context, String name, String pattern) {
+        var filter = new ThresholdFilter();
+        filter.setLevel(Level.INFO.toString());
+        var logger = context.getLogger(name);
+        logger.setLevel(Level.INFO);
+        logger.setAdditive(false);
+        logger.addAppender(console(context, ConsoleTarget.SystemErr, "%d{" + TIMESTAMP + "} " + pattern, filter));
     }
 
     /** Logback accepts a URL, a file or a resource, and logs everything if it finds none of them. */

@@ -6,6 +6,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.VoterFigures;
 import io.raftqueue.internal.spi.VoterStatus;
@@ -102,7 +103,11 @@ final class RoleLogger implements NodeListener {
 
     @Override
     public void diskTrouble(String problem) {
-        LOG.warn("{}: {}", node.id(), problem);
+        if (problem.startsWith(ClusterEventLog.DISK_RECOVERED)) {
+            LoggerFactory.getLogger(ClusterEventLog.NOTICES).info("{}: {}", node.id(), problem);
+        } else {
+            LOG.warn("{}: {}", node.id(), problem);
+        }
     }
 
     private synchronized void onChange() {

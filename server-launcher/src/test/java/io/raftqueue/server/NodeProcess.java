@@ -36,9 +36,9 @@ public final class NodeProcess implements AutoCloseable {
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
-    /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds. */
+    /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds, and notices. */
     private static final Pattern SLOW_MACHINE_WARNING = Pattern.compile(
-            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|capacity:|nearly full|has enough space again|has capacity again|still not closed|stalled for).*");
+            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|capacity:|nearly full|has enough space again|has capacity again|still not closed|stalled for|sees a new standby).*");
 
     private final Process process;
     private final String commandLine;

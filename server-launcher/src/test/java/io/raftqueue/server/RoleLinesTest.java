@@ -11,6 +11,8 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -193,5 +195,16 @@ class RoleLinesTest {
     /** Waits until the first check has run. */
     private void awaitFirstCheck() {
         await().until(() -> scheduler.getCompletedTaskCount() >= 1);
+    }
+
+    @Test
+    void recoveredDiskIsNoWarning() {
+        RoleLogger lines = lines();
+        try (var notices = new LoggedLines(ClusterEventLog.NOTICES)) {
+            lines.diskTrouble("disk nearly full: 31 MiB free");
+            lines.diskTrouble("the disk has enough space again: 33 MiB free");
+            assertThat(logged()).containsExactly("node01: disk nearly full: 31 MiB free");
+            assertThat(notices.drain()).containsExactly("INFO node01: the disk has enough space again: 33 MiB free");
+        }
     }
 }

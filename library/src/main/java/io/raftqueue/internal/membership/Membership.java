@@ -329,6 +329,9 @@ public final class Membership {
         } else if (message instanceof MemberState state) {
             if (isFromMember(e)) {
                 departure.onState(e.sender(), state);
+                if (state.leaving()) {
+                    health.recordLeaving(e.sender(), now);
+                }
             }
         } else if (message instanceof VoterReport report) {
             if (isFromMember(e)) {

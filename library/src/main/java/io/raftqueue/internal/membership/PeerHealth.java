@@ -29,6 +29,7 @@ public final class PeerHealth {
     private final UUID self;
     private final BiConsumer<Member, PeerMessage> send;
     private final Map<UUID, Seen> seen = new HashMap<>();
+    private final Map<UUID, Long> leavingAt = new HashMap<>();
     private boolean selfFull;
     private boolean sent;
     private long sentAt;
@@ -45,6 +46,17 @@ public final class PeerHealth {
     void recordContact(UUID member, long now) {
         Seen before = seen.get(member);
         seen.put(member, new Seen(now, before != null && before.storageFull(), false));
+    }
+
+    void recordLeaving(UUID member, long now) {
+        leavingAt.put(member, now);
+    }
+
+    /** Whether the member announced its shutdown among its last messages. Later ones come from its next run. */
+    boolean hasAnnouncedShutdown(UUID member) {
+        Long announced = leavingAt.get(member);
+        Seen last = seen.get(member);
+        return announced != null && last != null && last.at() - announced < TIMEOUT_NANOS;
     }
 
     /** Marks a member as down until its next message, because its connection broke. */
@@ -66,6 +78,7 @@ public final class PeerHealth {
             }
         }
         seen.keySet().removeIf(id -> configuration.member(id) == null);
+        leavingAt.keySet().retainAll(seen.keySet());
     }
 
     /** Nanoseconds since the member's last message; -1 if there was none. */

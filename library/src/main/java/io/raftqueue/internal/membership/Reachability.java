@@ -57,6 +57,10 @@ public final class Reachability {
                 : TimeUnit.NANOSECONDS.toMillis(now - followedAt);
     }
 
+    boolean hasAnnouncedShutdown(UUID member) {
+        return health.hasAnnouncedShutdown(member);
+    }
+
     /** Transfers leadership to the eligible voter with the longest log, if one is up and this node is the leader. */
     public void transferLeadership(Predicate<UUID> eligible, long now) {
         consensus.followers(now).stream()

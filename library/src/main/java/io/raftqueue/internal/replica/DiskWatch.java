@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -73,7 +74,7 @@ final class DiskWatch {
                 ? "disk nearly full: " + mebibytes(disk.usableBytes()) + " free, " + mebibytes(disk.watermarkBytes())
                         + " must stay free: free some space; sends are refused while the leader or a "
                         + "majority has too little"
-                : "the disk has enough space again: " + mebibytes(disk.usableBytes()) + " free";
+                : ClusterEventLog.DISK_RECOVERED + ": " + mebibytes(disk.usableBytes()) + " free";
     }
 
     private static String mebibytes(long bytes) {

@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -148,6 +149,44 @@ class VotersClusterTest {
             await().atMost(TIMEOUT.multipliedBy(2)).until(() -> members(cluster.node(33)), last::equals);
             assertThat(voters(cluster.node(33))).isEqualTo(last);
             assertAllDelivered(cluster.node(33));
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void theLogWarnsOfALostMajorityButNotOfOrdinaryChanges() {
+        var clock = new ManualClock();
+        List<String> addresses = ReplicasFixture.freeAddresses(4);
+        List<MemberNode> running = new ArrayList<>();
+        List<String> lines = new ArrayList<>();
+        try (var log = new LoggedLines(ClusterEventLog.class)) {
+            Consumer<String> awaitLine = text -> runUntil(clock, running, () -> {
+                lines.addAll(log.drain());
+                return lines.stream().anyMatch(line -> line.contains(text));
+            });
+            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses, clock)));
+            runUntil(
+                    clock,
+                    running,
+                    () -> running.stream().allMatch(node -> node.status().ready()));
+            long readyAt = clock.nanoTime();
+            runUntil(
+                    clock,
+                    running,
+                    () -> clock.nanoTime() - readyAt > Duration.ofSeconds(3).toNanos());
+
+            running.remove(2).crash();
+            running.remove(1).crash();
+            awaitLine.accept("node01 is not ready: no leader");
+            running.add(start(1, addresses, clock));
+            awaitLine.accept("node01 is ready again");
+
+            assertThat(lines)
+                    .anyMatch(line -> line.startsWith("WARN node01 is not ready: no leader"))
+                    .contains("INFO node01 is ready again")
+                    .containsOnlyOnce("INFO node01 sees a new standby: node04");
+        } finally {
+            running.forEach(MemberNode::crash);
         }
     }
 

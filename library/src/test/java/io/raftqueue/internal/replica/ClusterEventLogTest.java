@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
+import io.raftqueue.internal.net.PeerMessage.MemberState;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,8 +25,13 @@ class ClusterEventLogTest {
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
     private @Nullable String connectionProblem;
-    private final ClusterEventLog log =
-            new ClusterEventLog("node02", published::status, address -> connectionProblem, status -> {}, Clock.SYSTEM);
+    private final ClusterEventLog log = new ClusterEventLog(
+            "node02",
+            published::status,
+            () -> published.view().cluster().voters(),
+            address -> connectionProblem,
+            status -> {},
+            Clock.SYSTEM);
 
     @AfterEach
     void close() {
@@ -62,7 +69,7 @@ class ClusterEventLogTest {
                 .asString()
                 .matches("WARN node02 has no contact with node01 for \\d s at app1:3001");
         pass(10, true);
-        assertThat(lines.drain()).containsExactly("WARN node02 has contact with node01 again");
+        assertThat(lines.drain()).containsExactly("INFO node02 has contact with node01 again");
     }
 
     /** Otherwise an embedding application would only see that its calls block. */
@@ -83,6 +90,7 @@ class ClusterEventLogTest {
         try (var both = new ClusterEventLog(
                 "node02",
                 () -> (checks.getAndIncrement() < 100 && checks.get() % 2 == 1 ? published : other).status(),
+                () -> VoterStatus.NONE,
                 address -> null,
                 status -> {},
                 Clock.SYSTEM)) {
@@ -111,7 +119,7 @@ class ClusterEventLogTest {
                 .containsExactly("WARN node02 refuses sends, but receives still work: nearly full disks: node01");
         node.receive(core, new Presence(false));
         pass(10, true);
-        assertThat(lines.drain()).containsExactly("WARN node02 accepts sends again");
+        assertThat(lines.drain()).containsExactly("INFO node02 accepts sends again");
     }
 
     /** The node's own log explains why the others lost contact with it. */
@@ -146,6 +154,7 @@ class ClusterEventLogTest {
                     }
                     return published.status();
                 },
+                () -> VoterStatus.NONE,
                 address -> connectionProblem,
                 status -> {},
                 Clock.SYSTEM);
@@ -155,5 +164,41 @@ class ClusterEventLogTest {
         } finally {
             failingOnce.close();
         }
+    }
+
+    @Test
+    void gracefulRestartIsNoWarningButALaterCrashIs() {
+        followLeader();
+        lines.drain();
+        node.receive(core, new MemberState(true, false, 0));
+        pass(30, false);
+        pass(5, true);
+        assertThat(lines.drain())
+                .containsExactly(
+                        "INFO node02 has no contact with node01, which has shut down",
+                        "INFO node02 has contact with node01 again");
+        pass(10, false);
+        assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01");
+    }
+
+    @Test
+    void voterThatStaysAwayAfterItsShutdownIsAWarning() {
+        followLeader();
+        node.receive(core, new MemberState(true, false, 0));
+        pass(50, false);
+        lines.drain();
+        pass(100, false);
+        assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01 for 6");
+    }
+
+    /** The last message of a stopping member may arrive after its port has closed. */
+    @Test
+    void stoppedVoterIsNotReportedAsOneWayConnectivity() {
+        followLeader();
+        lines.drain();
+        connectionProblem = "Connection refused";
+        pass(1, true);
+        pass(10, false);
+        assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01");
     }
 }

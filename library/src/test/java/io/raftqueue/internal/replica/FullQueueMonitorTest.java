@@ -135,7 +135,7 @@ class FullQueueMonitorTest {
         }
         assertThat(lines.drain())
                 .containsExactly(
-                        "WARN queue orders has capacity again: it holds 1 messages (1 ready, 0 leased, 0 delayed;"
+                        "INFO queue orders has capacity again: it holds 1 messages (1 ready, 0 leased, 0 delayed;"
                                 + " maxMessages 2)");
     }
 }

@@ -28,7 +28,9 @@ public final class DirectStack implements NodeStack {
 
     private DirectStack(String name, Address self, PeerConnections connections) throws Exception {
         this.connections = connections;
-        this.channel = new JChannel(new Bottom()).setName(name).addAddressGenerator(() -> self);
+        this.channel = LoopbackWarning.suppressedIn(() -> new JChannel(new Bottom()))
+                .setName(name)
+                .addAddressGenerator(() -> self);
     }
 
     /**

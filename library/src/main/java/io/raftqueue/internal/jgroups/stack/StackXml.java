@@ -123,7 +123,7 @@ public record StackXml(String location) implements StackSource {
             defaultToTransport(xml.getProtocolStack(), properties.getOrDefault(BIND_ADDRESS, ANY_ADDRESS));
         }
         try {
-            return newChannel(xml, name);
+            return LoopbackWarning.suppressedIn(() -> newChannel(xml, name));
         } catch (Exception e) {
             throw new IllegalStateException(
                     "cannot create the JGroups stack " + location + " (" + describe(e) + "): correct its settings", e);

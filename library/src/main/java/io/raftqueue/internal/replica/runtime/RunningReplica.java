@@ -146,8 +146,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         callTimeouts.schedule();
         this.stay = new Stay(id(), core, stack.raft, clock, deadlines);
         awaitFirstStatus();
-        this.eventLog =
-                new ClusterEventLog(id(), published::status, stack::connectionProblem, this::runMonitors, clock);
+        this.eventLog = new ClusterEventLog(
+                id(), published::status, this::voterStatus, stack::connectionProblem, this::runMonitors, clock);
         eventLog.start(this::isStatusUnchanged);
         supervisor.onRecovery(this::recover);
         supervisor.start();

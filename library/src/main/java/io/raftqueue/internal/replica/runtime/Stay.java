@@ -52,6 +52,8 @@ final class Stay {
         // Not earlier, or the handover would use up the time in which the others must answer.
         raft.execute(core::beginDeparture, () -> {});
         if (core.allQueueStats().stream().allMatch(queue -> queue.deliveries().leased() == 0)) {
+            // There is nothing to wait for, but the question tells the others that this is no failure.
+            raft.execute(core::mayLeave, () -> {});
             return;
         }
         long start = clock.nanoTime();

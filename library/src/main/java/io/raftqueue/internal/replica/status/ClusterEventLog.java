@@ -20,7 +20,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Logs this node's view of the cluster for operators: the leader, unresponsive voters, readiness, and whether sends are
@@ -28,26 +27,39 @@ import org.slf4j.event.Level;
  * Raft thread may be blocked.
  */
 public final class ClusterEventLog implements AutoCloseable {
+    /** The logger for the ends of problems and for planned changes, at INFO. The server writes them beside the warnings. */
+    public static final String NOTICES = "io.raftqueue.internal.replica.status.ClusterEventLog.notices";
+
+    /** Begins the report of a recovered disk, which listeners receive by the same method as the problem. */
+    public static final String DISK_RECOVERED = "the disk has enough space again";
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLog.class);
+    private static final Logger NOTICE_LOG = LoggerFactory.getLogger(NOTICES);
+
     private static final long CHECK_INTERVAL_MILLIS = 500;
     private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(4);
 
+    /** How long a voter that has announced its shutdown may stay away without a warning. */
+    private static final long RESTART_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final String nodeId;
     private final Supplier<NodeStatus> node;
+    private final Supplier<VoterStatus> voters;
     private final Consumer<NodeStatus> monitors;
     private final Function<String, @Nullable String> connectionProblem;
     private final Clock clock;
     private final ScheduledExecutorService timer;
     private final Map<String, Long> silentSince = new HashMap<>();
     private final Set<String> loggedSilent = new HashSet<>();
+    private final Set<String> loggedShutDown = new HashSet<>();
+    private final Set<String> loggedStandbys = new HashSet<>();
     private String loggedLeader = "";
     private boolean checked;
     private long checkedAt;
     private boolean wasReady;
     private boolean loggedSendsRejected;
     private long sendsRejectedAt;
-    /** The level at which "not ready" was logged; null if it was not. */
-    private @Nullable Level notReadyLevel;
+    private boolean loggedNotReady;
 
     private @Nullable Long notReadySince;
     /**
@@ -66,11 +78,13 @@ public final class ClusterEventLog implements AutoCloseable {
     public ClusterEventLog(
             String id,
             Supplier<NodeStatus> node,
+            Supplier<VoterStatus> voters,
             Function<String, @Nullable String> connectionProblem,
             Consumer<NodeStatus> monitors,
             Clock clock) {
         this.nodeId = id;
         this.node = node;
+        this.voters = voters;
         this.monitors = monitors;
         this.connectionProblem = connectionProblem;
         this.clock = clock;
@@ -118,6 +132,16 @@ public final class ClusterEventLog implements AutoCloseable {
         for (MemberStatus member : status.members()) {
             if (member.voter() && !member.self()) {
                 checkVoter(status.id(), member, now);
+            }
+        }
+        checkStandbys(status.id(), voters.get());
+    }
+
+    private void checkStandbys(String self, VoterStatus status) {
+        loggedStandbys.removeIf(id -> status.member(id) == null);
+        for (VoterStatus.Member member : status.members()) {
+            if (member.duty() == VoterStatus.Duty.STANDBY && !member.closing() && loggedStandbys.add(member.id())) {
+                NOTICE_LOG.info("{} sees a new standby: {}", self, member.id().equals(self) ? "itself" : member.id());
             }
         }
     }
@@ -172,17 +196,15 @@ public final class ClusterEventLog implements AutoCloseable {
         wasReady |= status.ready();
         if (status.ready()) {
             notReadySince = null;
-            if (notReadyLevel != null) {
-                LOG.atLevel(notReadyLevel).log("{} is ready again", status.id());
-                notReadyLevel = null;
+            if (loggedNotReady) {
+                NOTICE_LOG.info("{} is ready again", status.id());
+                loggedNotReady = false;
             }
-        } else if (wasReady && notReadyLevel == null) {
+        } else if (wasReady && !loggedNotReady) {
             notReadySince = notReadySince == null ? now : notReadySince;
             if (now - notReadySince >= REPORT_AFTER_NANOS) {
-                // Unresponsive voters have their own warnings.
-                notReadyLevel = Readiness.isStalled(status) || status.leaderId() != null ? Level.WARN : Level.INFO;
-                LOG.atLevel(notReadyLevel)
-                        .log("{} is not ready: {}", status.id(), String.join("; ", status.notReady()));
+                loggedNotReady = true;
+                LOG.warn("{} is not ready: {}", status.id(), String.join("; ", status.notReady()));
             }
         }
     }
@@ -197,7 +219,7 @@ public final class ClusterEventLog implements AutoCloseable {
             }
         } else if (loggedSendsRejected && now - sendsRejectedAt >= REPORT_AFTER_NANOS) {
             loggedSendsRejected = false;
-            LOG.warn("{} accepts sends again", status.id());
+            NOTICE_LOG.info("{} accepts sends again", status.id());
         }
     }
 
@@ -207,12 +229,27 @@ public final class ClusterEventLog implements AutoCloseable {
         String problem = connectionProblem.apply(member.raftAddress());
         if (member.reachable() && problem == null) {
             silentSince.remove(id);
-            if (loggedSilent.remove(id)) {
-                LOG.warn("{} has contact with {} again", self, id);
+            boolean restarted = loggedShutDown.remove(id);
+            if (loggedSilent.remove(id) || restarted) {
+                NOTICE_LOG.info("{} has contact with {} again", self, id);
             }
-        } else if (now - silentSince.computeIfAbsent(id, i -> now) >= REPORT_AFTER_NANOS && loggedSilent.add(id)) {
+            return;
+        }
+        long silentNanos = now - silentSince.computeIfAbsent(id, i -> now);
+        if (silentNanos < REPORT_AFTER_NANOS) {
+            return;
+        }
+        VoterStatus.Member voter = voters.get().member(id);
+        // A restarted member is no longer closing a moment before it is reachable.
+        if (silentNanos < RESTART_NANOS && (loggedShutDown.contains(id) || (voter != null && voter.closing()))) {
+            if (loggedShutDown.add(id)) {
+                NOTICE_LOG.info("{} has no contact with {}, which has shut down", self, id);
+            }
+        } else if (loggedSilent.add(id)) {
             Duration contact = member.lastContact();
-            boolean recentContact = contact != null && contact.toNanos() < REPORT_AFTER_NANOS;
+            // A running member sends every second, and the last message of a stopped one is about as old as its
+            // silence.
+            boolean recentContact = contact != null && contact.toNanos() < REPORT_AFTER_NANOS / 2;
             String symptom = recentContact
                     ? "receives from " + id + ", but "
                             + (problem == null ? "gets no response from it" : "cannot reach it")

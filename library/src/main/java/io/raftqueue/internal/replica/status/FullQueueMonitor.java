@@ -89,9 +89,9 @@ public final class FullQueueMonitor {
                     queue.describeUsage());
         } else if (logged != Logged.NOTHING && !queue.isFull() && now - rejectedAt >= DEBOUNCE_NANOS) {
             if (logged == Logged.QUEUE_FULL) {
-                LOG.warn("queue {} has capacity again: {}", queue.name(), queue.describeUsage());
+                LOG.info("queue {} has capacity again: {}", queue.name(), queue.describeUsage());
             } else {
-                LOG.warn("queue {} has not refused a tenant's send lately: {}", queue.name(), queue.describeUsage());
+                LOG.info("queue {} has not refused a tenant's send lately: {}", queue.name(), queue.describeUsage());
             }
             logged = Logged.NOTHING;
         }

@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.event.Level;
 
 /**
  * The {@code raftqueue.queues} settings of one queue. The application's startup code may depend on them, so they are applied
@@ -65,9 +64,10 @@ final class DeclaredSettings implements Declaration {
         }
         handoversExcept(before.keySet()).forEach(DeclaredValue::join);
         change(values);
-        if (replaces) {
-            LOG.atLevel(areDefaults(before) ? Level.INFO : Level.WARN)
-                    .log("{} replaces {} with {}", this, before, declaredFor(before));
+        if (replaces && areDefaults(before)) {
+            LOG.info("{} replaces {} with {}", this, before, declaredFor(before));
+        } else if (replaces) {
+            LOG.warn("{} replaces {} with {}", this, before, declaredFor(before));
         }
         return true;
     }

@@ -1,0 +1,69 @@
+package io.raftqueue.internal.jgroups.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.Transport;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.simulation.FreePorts;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jgroups.stack.Configurator;
+import org.jgroups.util.StackType;
+import org.jgroups.util.Util;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs in a JVM of its own, because JGroups keeps its logger and the machine's addresses in static fields. */
+@Tag("slow")
+class LoopbackWarningTest {
+    @Test
+    void onlyTheApplicationsOwnStacksWarnWithoutANetwork(@TempDir Path directory) throws Exception {
+        Path output = directory.resolve("output");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Application.class.getName(),
+                        directory.toString(),
+                        "127.0.0.1:" + FreePorts.one())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            process.waitFor();
+        } finally {
+            process.destroyForcibly();
+        }
+        assertThat(Files.readAllLines(output)).contains("direct 0", "jgroups 0", "application 1");
+    }
+
+    static final class Application {
+        private Application() {}
+
+        public static void main(String[] args) throws Exception {
+            var addresses = Util.class.getDeclaredField("CACHED_ADDRESSES");
+            addresses.setAccessible(true);
+            addresses.set(null, List.of(InetAddress.getLoopbackAddress()));
+            try (var log = new LoggedLines(Configurator.class)) {
+                for (Transport transport : Transport.values()) {
+                    RaftNode.builder()
+                            .id("a")
+                            .directory(Path.of(args[0], transport.name()))
+                            .raftAddress(args[1])
+                            .transport(transport)
+                            .bootstrap()
+                            .start()
+                            .close();
+                    System.out.println(transport + " " + log.drain().size());
+                }
+                Configurator.setDefaultAddressValues(new Object(), StackType.IPv4);
+                System.out.println("application " + log.drain().size());
+            }
+        }
+    }
+}
