@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -7,6 +8,7 @@ import io.raftqueue.server.client.terminal.OptionValue;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +23,7 @@ import picocli.CommandLine.TypeConversionException;
 final class Flags {
     static final String ENGINE_HELP = "The older name of -transport: built-in is direct, and jgroups-raft is jgroups.";
 
-    private static final String VARIABLE_PREFIX = "RAFTQUEUE_";
+    static final String VARIABLE_PREFIX = "RAFTQUEUE_";
     /**
      * Matches Kubernetes service variables such as RAFTQUEUE_PORT, RAFTQUEUE_SERVICE_HOST and
      * RAFTQUEUE_HTTP_PORT_3000_TCP_ADDR.
@@ -234,6 +236,14 @@ final class Flags {
                 .collect(Collectors.toSet());
         known.addAll(List.of(ClientCredentials.TOKEN, ServerOptions.SERVER, ServerOptions.CONTEXT));
         return candidates.stream().filter(name -> !known.contains(name)).toList();
+    }
+
+    /** Returns what to use instead of one of the library's options, or null if none has this name. */
+    static @Nullable String adviceFor(String name, UnaryOperator<String> spelling) {
+        return NodeOption.ofProperty(name)
+                .map(option -> "use " + spelling.apply(option.flag())
+                        + (option == NodeOption.JOIN ? ", with the HTTP address of any member" : ""))
+                .orElse(null);
     }
 
     /** Accepts the same spellings of true and false as Go's flag package. */

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;
@@ -36,6 +37,7 @@ public final class Main {
         boolean runsNode = args.length == 0 || args[0].startsWith("-");
         Shutdown early = runsNode ? Shutdown.onSignal(() -> {}, Shutdown.TIMEOUT) : null;
         SerialFilter.install();
+        NodeOption.use(NodeOption.Syntax.FLAGS);
         shortenDnsCache();
         if (args.length > 0 && (SingleCommandLine.SHORT_CLIENTS.contains(args[0]) || args[0].equals("rehearse"))) {
             disableLogging();
@@ -170,6 +172,12 @@ public final class Main {
             }
             if (argument.matches("[^-=][^=]*=\\S+:[0-9]+[,;]?")) {
                 return "unexpected argument " + argument + ": if it belongs to -members, remove the space before it";
+            }
+            String advice = Flags.adviceFor(argument.replaceAll("^-+|=.*", ""), flag -> "-" + flag);
+            if (advice != null
+                    && argument.startsWith("-")
+                    && failure.getCommandLine().getCommand() instanceof ServeCommand) {
+                return "unknown flag " + argument + ": " + advice;
             }
             if (!unmatched.getSuggestions().isEmpty()) {
                 return (argument.startsWith("-") ? "unknown flag " : "unexpected argument ") + argument

@@ -1,13 +1,20 @@
 package io.raftqueue.server;
 
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.OptionValue;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /** The default command: runs a node. */
 @Command(
@@ -35,6 +42,10 @@ final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
     @Mixin
     private final Flags flags = new Flags();
 
+    @Spec
+    @Nullable
+    CommandSpec command;
+
     private final Map<String, String> environment;
 
     ServeCommand(Map<String, String> environment) {
@@ -49,7 +60,25 @@ final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
     @Override
     public @Nullable Integer call() {
         for (String name : Flags.unknown(environment)) {
-            LOG.warn("{} is not a known setting and is ignored: -h lists all flags", name);
+            String option = name.substring(Flags.VARIABLE_PREFIX.length())
+                    .toLowerCase(Locale.ROOT)
+                    .replace('_', '-');
+            LOG.warn(
+                    "{} is not a known setting and is ignored: {}",
+                    name,
+                    Objects.requireNonNullElse(Flags.adviceFor(option, OptionValue::variable), "-h lists all flags"));
+        }
+        // The last value of any flag counts, as in Go. But whoever repeats a list may expect the values to add up.
+        for (String list : List.of("-members", "-host")) {
+            List<String> values =
+                    Objects.requireNonNull(command).findOption(list).originalStringValues();
+            if (Set.copyOf(values).size() > 1) {
+                LOG.warn(
+                        "{} is given {} times, and only the last value is used, {}: to use all, give it once, with commas between them",
+                        list,
+                        values.size(),
+                        values.get(values.size() - 1));
+            }
         }
         return new NodeRunner(Settings.of(flags, environment)).run();
     }

@@ -8,6 +8,7 @@ import io.raftqueue.internal.text.TimeText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -102,7 +103,8 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     }
 
     @Override
-    public BindHandler apply(BindHandler parent) {
+    public BindHandler apply(BindHandler strict) {
+        BindHandler parent = acceptingEmptyValues(strict);
         return new AbstractBindHandler(parent) {
             @Override
             public @Nullable Object onSuccess(
@@ -140,6 +142,34 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
         };
     }
 
+    /**
+     * Spring converts an empty value, such as that of {@code ${VOTERS:}}, to null, and then reports its property as unknown.
+     * Binding it as text marks it as known.
+     */
+    private static BindHandler acceptingEmptyValues(BindHandler parent) {
+        return new AbstractBindHandler(parent) {
+            @Override
+            public void onFinish(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, @Nullable Object result)
+                    throws Exception {
+                ConfigurationProperty property = context.getConfigurationProperty();
+                if (result == null
+                        && PREFIX.isAncestorOf(name)
+                        && property != null
+                        && property.getName().equals(name)) {
+                    context.getBinder().bind(name, Bindable.of(String.class), parent);
+                }
+                super.onFinish(name, target, context, result);
+            }
+        };
+    }
+
+    /** Drops the empty entry after a trailing comma. Any other may be a missing variable, and is left to be refused. */
+    static List<String> entries(List<String> list) {
+        int last = list.size() - 1;
+        return last > 0 && list.get(last).isBlank() ? list.subList(0, last) : list;
+    }
+
     /** Returns the value as it was written, if this is one of the record's paths and was not given as a URL. */
     private static @Nullable String pathText(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, BindHandler handler) {
@@ -170,7 +200,8 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
                 .ifBound(value -> voters = value);
         binder.bind(PREFIX.append("raft-address"), Bindable.of(String.class), handler)
                 .ifBound(value -> raftAddress = value);
-        binder.bind(PREFIX.append("join"), Bindable.of(String.class), handler).ifBound(value -> join = value);
+        binder.bind(PREFIX.append("join"), Bindable.listOf(String.class), handler)
+                .ifBound(value -> join = String.join(",", entries(value)));
         binder.bind(PREFIX.append("bootstrap"), Bindable.of(Boolean.class), handler)
                 .ifBound(value -> bootstrap = value);
         binder.bind(PREFIX.append("listener.pipelined"), Bindable.of(Boolean.class), handler)

@@ -6,6 +6,7 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.util.List;
 import java.util.Optional;
@@ -65,7 +66,7 @@ class ProviderConfiguration {
         }
         try {
             RaftQueueClientBuilder client = RaftQueueClient.builder()
-                    .to(properties.servers().toArray(String[]::new))
+                    .to(AddedProperties.entries(properties.servers()).toArray(String[]::new))
                     .timeout(properties.timeout())
                     .maxMessageBytes(maxMessageBytes(properties));
             Optional.ofNullable(properties.token()).filter(StringUtils::hasText).ifPresent(client::token);
@@ -97,6 +98,7 @@ class ProviderConfiguration {
                     .directory(properties.directory())
                     .timeout(properties.timeout())
                     .maxMessageBytes(maxMessageBytes(properties));
+            NodeOption.use(NodeOption.Syntax.PROPERTIES);
             mode.applyTo(node);
             Optional.ofNullable(properties.id()).filter(StringUtils::hasText).ifPresent(node::id);
             Optional.ofNullable(properties.bindAddress())

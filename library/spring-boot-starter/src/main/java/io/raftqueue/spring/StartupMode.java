@@ -28,7 +28,7 @@ record StartupMode(RaftQueueProperties properties, AddedProperties added) {
         added.raftAddress().ifPresent(node::raftAddress);
         check();
         if (!properties.members().isEmpty()) {
-            node.members(properties.members().toArray(String[]::new));
+            node.members(members().toArray(String[]::new));
         } else if (added.bootstrap()) {
             node.bootstrap();
             added.join().ifPresent(node::join);
@@ -37,7 +37,18 @@ record StartupMode(RaftQueueProperties properties, AddedProperties added) {
         }
     }
 
+    private List<String> members() {
+        return AddedProperties.entries(properties.members()).stream()
+                .map(member -> member.strip().replaceFirst("\\s*=\\s*", "="))
+                .toList();
+    }
+
     private void check() {
+        if (added.join().filter(address -> address.contains(",")).isPresent()) {
+            throw new SetupException(
+                    "raftqueue.join takes one address, but is " + added.join().orElseThrow() + ".",
+                    "Give that of any member, or a DNS name for all instances. To list the members, use raftqueue.members.");
+        }
         List<String> selected = selected();
         if (selected.size() > 1 && !properties.members().isEmpty()) {
             throw new SetupException(
@@ -54,20 +65,22 @@ record StartupMode(RaftQueueProperties properties, AddedProperties added) {
             return;
         }
 
-        List<String> members = properties.members();
+        List<String> members = members();
         if (!StringUtils.hasText(properties.id())) {
             throw new SetupException(
                     selected.get(0) + " is set, but raftqueue.id is not.",
                     "Set raftqueue.id to the name of this instance" + (members.isEmpty() ? "" : " in " + members)
                             + ".");
         }
+        if (members.stream().anyMatch(member -> !member.contains("="))) {
+            return; // the builder reports a malformed entry
+        }
         int voters = added.voters().orElse(0);
         if (voters > 0 && !members.isEmpty() && members.size() != voters) {
             throw new IllegalStateException(
                     VoterCount.describeWrongList("raftqueue.voters", voters, "raftqueue.members", members.size()));
         }
-        // The builder reports a malformed entry.
-        if (members.stream().anyMatch(member -> member.startsWith(properties.id() + "=") || !member.contains("="))) {
+        if (members.stream().anyMatch(member -> member.startsWith(properties.id() + "="))) {
             return;
         }
         String unlisted = "id " + properties.id() + " is not among raftqueue.members";

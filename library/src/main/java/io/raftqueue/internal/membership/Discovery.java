@@ -10,6 +10,7 @@ import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.text.ClusterId;
+import io.raftqueue.internal.text.NodeOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -398,13 +399,14 @@ final class Discovery {
     }
 
     private static String describeUnexpected(String expected, HelloResponse response) {
-        String mismatch =
-                "-members has " + expected + " at " + response.raftAddress() + ", but " + response.id() + " is there";
+        String mismatch = NodeOption.MEMBERS + " has " + expected + " at " + response.raftAddress() + ", but "
+                + response.id() + " is there";
         return response.clusterId() == null
-                ? mismatch + ": correct -members, or the id of that node"
+                ? mismatch + ": correct " + NodeOption.MEMBERS + ", or the id of that node"
                 : mismatch + ", in cluster " + ClusterId.shortId(response.clusterId())
-                        + ", which does not know this node: correct -members, or join that cluster with -paddr="
-                        + (response.httpAddress().isEmpty() ? response.raftAddress() : response.httpAddress());
+                        + ", which does not know this node: correct " + NodeOption.MEMBERS
+                        + ", or join that cluster with "
+                        + NodeOption.joinThrough(response.raftAddress(), response.httpAddress());
     }
 
     /** Bootstraps the cluster if all conditions are met. */

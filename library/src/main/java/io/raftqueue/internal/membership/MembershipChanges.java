@@ -11,6 +11,7 @@ import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse.Status;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.text.ClusterId;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -340,7 +341,8 @@ final class MembershipChanges {
             }
             return new Verdict(
                     Status.UNREACHABLE,
-                    noResponse + "; nothing was changed: start it, or check that this is its Raft address (-raddr)");
+                    noResponse + "; nothing was changed: start it, or check that this is its Raft address ("
+                            + NodeOption.RAFT_ADDRESS + ")");
         }
         if (!task.contacted || now - task.contactedAt >= HELLO_PAUSE_NANOS) {
             task.contacted = true;

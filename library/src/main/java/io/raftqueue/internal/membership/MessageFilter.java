@@ -8,6 +8,7 @@ import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.text.ClusterId;
+import io.raftqueue.internal.text.NodeOption;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -132,8 +133,8 @@ final class MessageFilter {
                             + (self.identity().epoch() == 1
                                     ? " is empty:"
                                     : " has another one without messages: empty it, and")
-                            + " start it without -leader, with -paddr="
-                            + (response.httpAddress().isEmpty() ? response.raftAddress() : response.httpAddress()));
+                            + " start it without " + NodeOption.BOOTSTRAP + ", with "
+                            + NodeOption.joinThrough(response.raftAddress(), response.httpAddress()));
         }
         if (response.clusterId() != null && !response.clusterId().equals(claimedBy)) {
             claimedBy = response.clusterId();

@@ -3,6 +3,7 @@ package io.raftqueue.internal.membership;
 import io.raftqueue.MembershipException;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.net.PeerNetwork;
+import io.raftqueue.internal.text.NodeOption;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ final class TransportConflicts {
                 && (cluster.id() == null || (cluster.mayBeInWrongCluster() && cluster.everythingApplied()))) {
             return conflict(
                     "the cluster that has a member at " + self.raftAddress(),
-                    cluster.id() == null ? "" : ", on an empty directory and without -leader");
+                    cluster.id() == null ? "" : ", on an empty directory and without " + NodeOption.BOOTSTRAP);
         }
         if (cluster.id() == null) {
             Collection<String> contacted = discovery.contactAddresses();
@@ -51,6 +52,6 @@ final class TransportConflicts {
     }
 
     static String remedy(Transport wanted) {
-        return "start it with -transport=" + wanted + " or transport(Transport." + wanted.name() + ")";
+        return "start it with " + NodeOption.TRANSPORT.with(wanted);
     }
 }

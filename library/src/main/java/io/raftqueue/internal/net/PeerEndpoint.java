@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.Transport;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,9 +60,9 @@ public record PeerEndpoint(
         if (tls == null && (bind.host().isEmpty() || !isLoopback(bind))) {
             LOG.warn(
                     "anyone who can reach raft address {} can read and change everything: give each node "
-                            + "its certificate, by .tls(Tls.pem(path)) or -tls=FILE, or let only members reach this"
-                            + " port",
-                    bind);
+                            + "its certificate, by {}, or let only members reach this port",
+                    bind,
+                    NodeOption.TLS);
         }
     }
 

@@ -97,6 +97,8 @@ public record HostPort(String host, int port) {
             return "it has " + text.length() + " characters";
         } else if (text.contains("://")) {
             return "leave the " + text.substring(0, text.indexOf("://") + 3) + " out";
+        } else if (text.matches("(?s).*:[0-9]+[,;\\s].*:.*")) {
+            return "give only one address here";
         } else if (text.indexOf(':') != text.lastIndexOf(':') && !text.startsWith("[")) {
             return "an IPv6 address goes in brackets";
         }

@@ -255,7 +255,7 @@ class ClusterIdentityTest {
 
             assertThatThrownBy(() -> receiveClaimFromOlderCluster(core))
                     .isInstanceOf(MembershipException.class)
-                    .hasMessageContaining("start it without -leader, with -paddr=app1:3000");
+                    .hasMessageContaining("start it without bootstrap(), with join(\"app1:3001\")");
             assertThat(lines.list).isEmpty();
         } finally {
             logger.detachAppender(lines);

@@ -113,10 +113,10 @@ class JoinScenariosTest {
                     .untilAsserted(() -> assertThat(
                                     String.join("", waiting.status().notReady()))
                             .contains(
-                                    "-members has node05 at " + cluster.raftAddress(1)
+                                    "members(..) has node05 at " + cluster.raftAddress(1)
                                             + ", but node01 is there, in cluster "
                                             + foreign.status().clusterId().substring(0, 4),
-                                    "-members has node06 at " + cluster.raftAddress(3)
+                                    "members(..) has node06 at " + cluster.raftAddress(3)
                                             + ", but node03 is there: correct"));
             assertThat(foreign.status().members()).hasSize(1);
         }

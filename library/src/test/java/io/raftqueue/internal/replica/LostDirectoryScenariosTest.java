@@ -135,11 +135,14 @@ class LostDirectoryScenariosTest {
             Throwable cause = failure.get(60, TimeUnit.SECONDS);
             assertThat(cause)
                     .isInstanceOf(MembershipException.class)
-                    .hasMessage("node01 belongs to cluster "
+                    .hasMessageStartingWith("node01 belongs to cluster "
                             + cluster.node(2).status().clusterId().substring(0, 4)
                             + " (leader " + ClusterFixture.id(leader) + ", " + cluster.raftAddress(leader) + ") but "
                             + cluster.directory(1)
-                            + " is empty: start it without -leader, with -paddr=localhost:3002");
+                            + " is empty: start it without bootstrap(), with join(");
+            assertThat(cause.getMessage())
+                    .containsAnyOf(
+                            "join(\"" + cluster.raftAddress(2) + "\")", "join(\"" + cluster.raftAddress(3) + "\")");
             assertThat(mistaken.status().failed()).isTrue();
             cluster.stop(1);
             assertThat(names(cluster.directory(1))).containsExactly("LOCK");
@@ -225,7 +228,7 @@ class LostDirectoryScenariosTest {
             cluster.start(3, builder -> builder);
             await().atMost(TIMEOUT).until(() -> mistaken.status().failed());
             assertThat(mistaken.status().lastError())
-                    .contains("node01 belongs to cluster", "empty it, and start it without -leader");
+                    .contains("node01 belongs to cluster", "empty it, and start it without bootstrap()");
         }
     }
 

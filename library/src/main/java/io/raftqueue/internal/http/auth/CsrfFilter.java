@@ -68,7 +68,7 @@ public final class CsrfFilter {
             // DNS rebinding: the owner of a host name can point it at this server, making their pages same-origin.
             throw Problem.CROSS_SITE_REQUEST.reject("the request is for the host name " + Uri.abbreviate(host)
                     + ", which is not a name of this server: use localhost or an IP address, or start the server with"
-                    + " -host and that name; if the browser shows another name, " + FORWARD_HOST);
+                    + " -host and that name (in Java, names(..)); if the browser shows another name, " + FORWARD_HOST);
         }
         if (site == null && unsafeGet) {
             // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses.

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import io.raftqueue.internal.text.NodeOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -59,7 +60,7 @@ final class StackRules {
         }
         if (tls && !raftPort) {
             throw refusal("uses " + transport.getSimpleName()
-                    + ", which the node's certificates (-tls, tls(..)) cannot protect: use "
+                    + ", which the node's certificates (" + NodeOption.TLS + ") cannot protect: use "
                     + RaftPortTransport.class.getName()
                     + " as the transport in an XML stack, or leave them out and encrypt in the stack");
         }

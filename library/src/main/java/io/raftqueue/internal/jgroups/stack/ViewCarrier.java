@@ -7,6 +7,7 @@ import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.internal.wire.ByteParts;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -320,7 +321,7 @@ final class ViewCarrier extends Carrier {
 
     private static String describeDuplicate(String address) {
         return "two nodes in the JGroups group have the Raft address " + address
-                + ": stop one, or give each cluster its own group (-jgroups-group, jgroupsGroup(..)) or fork stack";
+                + ": stop one, or give each cluster its own group (" + NodeOption.JGROUPS_GROUP + ") or fork stack";
     }
 
     /** Returns why this node takes no part, or null. */

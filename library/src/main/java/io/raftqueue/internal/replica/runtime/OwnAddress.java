@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.runtime;
 
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.internal.time.Clock;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -73,9 +74,8 @@ public final class OwnAddress {
         return remote
                 ? bind.host() + " resolves to " + resolved.getHostAddress()
                         + " on this machine, so this node listens only on loopback, and other machines get \"Connection"
-                        + " refused\": correct /etc/hosts, or listen on all interfaces with bindAddress(\":"
-                        + bind.port()
-                        + "\") or -rbind=:" + bind.port()
+                        + " refused\": correct /etc/hosts, or listen on all interfaces with "
+                        + NodeOption.BIND_ADDRESS.with(":" + bind.port())
                 : null;
     }
 }

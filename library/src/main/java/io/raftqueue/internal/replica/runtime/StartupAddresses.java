@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.net.PeerEndpoint;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.NodeOption;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +30,7 @@ final class StartupAddresses {
         if (OwnAddress.SYSTEM.await(bind) == null) {
             throw new IOException("cannot listen on raft address " + bind
                     + ": its host is not known; check the name and this machine's DNS configuration, or listen on all"
-                    + " interfaces with bindAddress(\":" + bind.port() + "\") or -rbind=:" + bind.port());
+                    + " interfaces with " + NodeOption.BIND_ADDRESS.with(":" + bind.port()));
         }
         List<HostPort> peers = new MembersList(begin)
                 .contacts().stream()

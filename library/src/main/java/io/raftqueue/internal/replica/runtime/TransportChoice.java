@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica.runtime;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.jgroups.stack.StackSource;
 import io.raftqueue.internal.log.StoredTransport;
+import io.raftqueue.internal.text.NodeOption;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +43,9 @@ public record TransportChoice(
                             + ": start it with that transport; to change transports, take a backup and restore it into a new directory");
         }
         if (transport == null && stored == StoredTransport.OWN_STACK) { // the shipped stack would lack its encryption
-            throw new IllegalStateException(
-                    "data directory " + directory
-                            + " last ran on your own JGroups stack: give it again (-jgroups-stack, jgroupsStack(..) or jgroupsChannel(..)), or choose the shipped one with -transport=jgroups");
+            throw new IllegalStateException("data directory " + directory
+                    + " last ran on your own JGroups stack: give it again (" + NodeOption.JGROUPS_STACK
+                    + "), or choose the shipped one with " + NodeOption.TRANSPORT.with(Transport.JGROUPS));
         }
     }
 

@@ -2,19 +2,17 @@ package io.raftqueue.internal.replica.status;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
-import io.raftqueue.NodeFigure;
-import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.membership.JoinProblem;
 import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.text.ClusterId;
+import io.raftqueue.internal.text.NodeOption;
 import io.raftqueue.internal.text.TimeText;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,12 +63,6 @@ final class Readiness {
 
     private boolean probeSucceededRecently(long now) {
         return probeSucceeded && now - probeSucceededAt <= TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
-    }
-
-    /** Whether the node is stalled on its disk or starved of CPU. */
-    static boolean isStalled(NodeStatus status) {
-        return Stream.of(NodeFigure.STATUS_AGE_MILLIS, NodeFigure.FSYNC_RUNNING_MILLIS)
-                .anyMatch(metric -> status.figures().getOrDefault(metric.key(), 0.0) > TIMEOUT_MILLIS);
     }
 
     /** Returns why the node is not ready, or null if it is. */
@@ -167,8 +159,8 @@ final class Readiness {
         return silent.isEmpty()
                 ? ""
                 : ": no response from " + silent
-                        + "; start those that are not running, and if all have moved, give each node the "
-                        + "new -members" + (unlisted == null ? "" : "; " + unlisted)
+                        + "; start those that are not running, and if all have moved, give each node the new "
+                        + NodeOption.MEMBERS + (unlisted == null ? "" : "; " + unlisted)
                         + source.self().loopbackAdvice();
     }
 

@@ -108,7 +108,7 @@ class TransportChoiceTest {
                             }
                         }));
         assertThat(failure.orTimeout(1, TimeUnit.MINUTES).join())
-                .hasMessageContaining("start it with -transport=" + right);
+                .hasMessageContaining("start it with transport(Transport." + right.name());
         cluster.on(right).stop(node);
     }
 
@@ -127,7 +127,7 @@ class TransportChoiceTest {
         cluster.on(other(transport)).startAt(2, RaftNodeBuilder::awaitJoin);
         assertThatThrownBy(() -> first.join("node02", cluster.raftAddress(2), Stacks.TIMEOUT)
                         .join())
-                .hasMessageContaining("start it with -transport=" + transport);
+                .hasMessageContaining("start it with transport(Transport." + transport.name());
         assertThat(first.status().members()).hasSize(1);
 
         cluster.stop(2);

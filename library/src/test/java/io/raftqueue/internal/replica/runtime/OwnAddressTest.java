@@ -79,7 +79,7 @@ class OwnAddressTest {
                         .toList());
 
         if (problem) {
-            assertThat(text).contains(host + " resolves to 127.0.", "/etc/hosts", "-rbind=:3001");
+            assertThat(text).contains(host + " resolves to 127.0.", "/etc/hosts", "bindAddress(\":3001\")");
         } else {
             assertThat(text).isNull();
         }
