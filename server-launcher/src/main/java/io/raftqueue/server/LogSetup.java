@@ -12,6 +12,7 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
+import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import java.io.File;
@@ -49,6 +50,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         toStderr(context, "io.raftqueue.audit", "AUDIT %msg%n");
         toStderr(context, ClusterEventLog.NOTICES, "%level %msg%n");
         toStderr(context, FullQueueMonitor.class.getName(), "%level %msg%n");
+        toStderr(context, ClockSkewMonitor.class.getName(), "%level %msg%n");
 
         if (configurationFile != null) {
             context.getLogger(LogSetup.class)

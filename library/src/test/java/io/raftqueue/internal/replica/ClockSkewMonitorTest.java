@@ -68,7 +68,7 @@ class ClockSkewMonitorTest {
                 .asString()
                 .startsWith("WARN the clock of node01 is 12 s ahead of that of node02: correct the one that is wrong");
         sends(60, 0, 3, 0);
-        assertThat(lines.drain()).containsExactly("WARN the clocks of node01 and node02 agree again");
+        assertThat(lines.drain()).containsExactly("INFO the clocks of node01 and node02 agree again");
         sends(60, -12_500, 3, 0);
         assertThat(lines.drain())
                 .singleElement()
@@ -116,7 +116,7 @@ class ClockSkewMonitorTest {
                 assertThat(lines.drain()).isEmpty();
             }
         }
-        assertThat(lines.drain()).containsExactly("WARN the clocks of node01 and node02 agree again");
+        assertThat(lines.drain()).containsExactly("INFO the clocks of node01 and node02 agree again");
     }
 
     /** The node samples its peers one after the other, so at first it only knows that two clocks differ. */

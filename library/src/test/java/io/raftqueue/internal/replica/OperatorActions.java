@@ -5,6 +5,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.membership.MembersList;
 import io.raftqueue.internal.net.PeerMessage.Admin;
+import io.raftqueue.internal.text.NodeOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -163,7 +164,7 @@ final class OperatorActions {
     }
 
     private static boolean asksForAddresses(String reason) {
-        return reason.contains("-members")
+        return reason.contains(NodeOption.MEMBERS.toString())
                 || reason.contains("join through another one")
                 || reason.contains("waiting to be added");
     }

@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClockSkewMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClockSkewMonitor.class);
+    private static final String AGREE = " agree again";
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long SKEWED_MILLIS = 5_000;
     /** Less than {@link #SKEWED_MILLIS}, for hysteresis. */
@@ -65,7 +66,13 @@ public final class ClockSkewMonitor {
     }
 
     public void check(NodeStatus status, long wallMillis, long now) {
-        lines(status, wallMillis - TimeUnit.NANOSECONDS.toMillis(now)).forEach(LOG::warn);
+        lines(status, wallMillis - TimeUnit.NANOSECONDS.toMillis(now)).forEach(line -> {
+            if (line.endsWith(AGREE)) {
+                LOG.info(line);
+            } else {
+                LOG.warn(line);
+            }
+        });
     }
 
     /**
@@ -116,7 +123,7 @@ public final class ClockSkewMonitor {
             }
         }
         if (skewed.isEmpty() && !logged.isEmpty()) {
-            lines.add("the clocks of " + String.join(" and ", clocks.keySet()) + " agree again");
+            lines.add("the clocks of " + String.join(" and ", clocks.keySet()) + AGREE);
         }
         logged = skewed;
         return lines;
