@@ -171,7 +171,7 @@ class ClusterEventLogTest {
         followLeader();
         lines.drain();
         node.receive(core, new MemberState(true, false, 0));
-        pass(30, false);
+        pass(20, false);
         pass(5, true);
         assertThat(lines.drain())
                 .containsExactly(
@@ -185,10 +185,10 @@ class ClusterEventLogTest {
     void voterThatStaysAwayAfterItsShutdownIsAWarning() {
         followLeader();
         node.receive(core, new MemberState(true, false, 0));
-        pass(50, false);
+        pass(20, false);
         lines.drain();
         pass(100, false);
-        assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01 for 6");
+        assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01 for 2");
     }
 
     /** The last message of a stopping member may arrive after its port has closed. */

@@ -40,7 +40,7 @@ public final class ClusterEventLog implements AutoCloseable {
     private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     /** How long a voter that has announced its shutdown may stay away without a warning. */
-    private static final long RESTART_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long RESTART_NANOS = TimeUnit.SECONDS.toNanos(25);
 
     private final String nodeId;
     private final Supplier<NodeStatus> node;
