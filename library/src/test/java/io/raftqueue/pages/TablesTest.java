@@ -64,7 +64,7 @@ class TablesTest {
 
     @Test
     void everyMBeanMemberIsDocumented() throws Exception {
-        List<List<String>> rows = Page.of("server-launcher/docs/jmx.md").tables("## MBeans");
+        List<List<String>> rows = Page.of("library/docs/jmx.md").tables("## MBeans");
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("default", io.raftqueue.codec.PayloadCodec.string()).send("a");
             for (String type : List.of("Node", "Queue")) {
