@@ -302,6 +302,8 @@ public sealed interface Result {
     record Purged(long count) implements Result {}
 
     /**
+     * The settings or subscriptions were changed.
+     *
      * @param previous null unless the command has options, and this member applied it. It is neither stored nor transmitted
      */
     record Configured(@Nullable Previous previous) implements Result {
