@@ -1,6 +1,7 @@
 package io.raftqueue.internal.jgroups.stack;
 
 import java.lang.reflect.Proxy;
+import java.net.SocketException;
 import java.util.concurrent.Callable;
 import org.jgroups.JChannel;
 import org.jgroups.logging.CustomLogFactory;
@@ -8,6 +9,8 @@ import org.jgroups.logging.Log;
 import org.jgroups.logging.LogFactory;
 import org.jgroups.logging.Slf4jLogImpl;
 import org.jgroups.stack.Configurator;
+import org.jgroups.util.StackType;
+import org.jgroups.util.Util;
 
 /**
  * On a machine without a network, JGroups warns for each part of a stack that it has no default address (JGRP000026). A node
@@ -18,7 +21,7 @@ final class LoopbackWarning {
     private static final ThreadLocal<Boolean> SUPPRESSED = new ThreadLocal<>();
 
     static {
-        if (LogFactory.getCustomLogFactory() == null) {
+        if (LogFactory.getCustomLogFactory() == null && lacksDefaultAddress()) {
             install(LogFactory.getLog(Configurator.class));
         }
     }
@@ -31,6 +34,16 @@ final class LoopbackWarning {
             return constructor.call();
         } finally {
             SUPPRESSED.remove();
+        }
+    }
+
+    /** Other machines get no warning, and keep their log factory: another thread may be starting a stack of its own. */
+    private static boolean lacksDefaultAddress() {
+        try {
+            return Util.getNonLoopbackAddress(StackType.IPv4) == null
+                    || Util.getNonLoopbackAddress(Util.getIpStackType()) == null;
+        } catch (SocketException e) {
+            return false; // JGroups repeats the lookup when it creates the channel
         }
     }
 

@@ -10,6 +10,9 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.FutureTask;
+import org.jgroups.logging.LogFactory;
 import org.jgroups.stack.Configurator;
 import org.jgroups.util.StackType;
 import org.jgroups.util.Util;
@@ -22,13 +25,22 @@ import org.junit.jupiter.api.io.TempDir;
 class LoopbackWarningTest {
     @Test
     void onlyTheApplicationsOwnStacksWarnWithoutANetwork(@TempDir Path directory) throws Exception {
+        assertThat(run(Application.class, directory)).contains("direct 0", "jgroups 0", "application 1");
+    }
+
+    @Test
+    void withANetworkTheLoggingOfJGroupsIsLeftAlone(@TempDir Path directory) throws Exception {
+        assertThat(run(ConcurrentApplication.class, directory)).contains("[JDKLogImpl]");
+    }
+
+    private static List<String> run(Class<?> application, Path directory) throws Exception {
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Application.class.getName(),
+                        application.getName(),
                         directory.toString(),
                         "127.0.0.1:" + FreePorts.one())
                 .redirectErrorStream(true)
@@ -39,16 +51,41 @@ class LoopbackWarningTest {
         } finally {
             process.destroyForcibly();
         }
-        assertThat(Files.readAllLines(output)).contains("direct 0", "jgroups 0", "application 1");
+        return Files.readAllLines(output);
+    }
+
+    private static void setMachineAddress(InetAddress address) throws ReflectiveOperationException {
+        var addresses = Util.class.getDeclaredField("CACHED_ADDRESSES");
+        addresses.setAccessible(true);
+        addresses.set(null, List.of(address));
+    }
+
+    /** Prints the kinds of log that it gets from JGroups while a node starts. It opens no socket. */
+    static final class ConcurrentApplication {
+        private ConcurrentApplication() {}
+
+        public static void main(String[] args) throws Exception {
+            LogFactory.useJdkLogger(true);
+            setMachineAddress(InetAddress.getByAddress(new byte[] {(byte) 192, 0, 2, 1}));
+            var start = new FutureTask<>(() -> Class.forName(LoopbackWarning.class.getName()));
+            new Thread(start).start();
+            var kinds = new TreeSet<String>();
+            do {
+                kinds.add(LogFactory.getLog(Application.class).getClass().getSimpleName());
+            } while (!start.isDone());
+            start.get();
+            var log = Configurator.class.getDeclaredField("log");
+            log.setAccessible(true);
+            kinds.add(log.get(null).getClass().getSimpleName());
+            System.out.println(kinds);
+        }
     }
 
     static final class Application {
         private Application() {}
 
         public static void main(String[] args) throws Exception {
-            var addresses = Util.class.getDeclaredField("CACHED_ADDRESSES");
-            addresses.setAccessible(true);
-            addresses.set(null, List.of(InetAddress.getLoopbackAddress()));
+            setMachineAddress(InetAddress.getLoopbackAddress());
             try (var log = new LoggedLines(Configurator.class)) {
                 for (Transport transport : Transport.values()) {
                     RaftNode.builder()
