@@ -167,7 +167,7 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     /** Drops the empty entry after a trailing comma. Any other may be a missing variable, and is left to be refused. */
     static List<String> entries(List<String> list) {
         int last = list.size() - 1;
-        return last > 0 && list.get(last).isBlank() ? list.subList(0, last) : list;
+        return last > 0 && list.get(last).isBlank() && !list.get(last - 1).isBlank() ? list.subList(0, last) : list;
     }
 
     /** Returns the value as it was written, if this is one of the record's paths and was not given as a URL. */

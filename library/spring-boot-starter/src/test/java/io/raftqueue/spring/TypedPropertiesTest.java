@@ -72,6 +72,7 @@ class TypedPropertiesTest {
     @CsvSource(delimiter = '|', textBlock = """
         join=localhost:1,localhost:2                                | raftqueue.join takes one address
         join[0]=localhost:1 join[1]=localhost:2                     | raftqueue.join takes one address
+        join=${FIRST_SEED:},${SECOND_SEED:}                         | raftqueue.join takes one address
         join=localhost:1 raft-address=localhost:2,localhost:3       | only one address
         members=a=localhost:1;b=localhost:2                         | only one address
         voters=3 members=a=localhost:1,,b=localhost:2,c=localhost:3 | each entry must be id=host:port
