@@ -1,5 +1,6 @@
 package io.raftqueue.internal.deadletter;
 
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
@@ -91,7 +92,7 @@ public final class MovedCounts {
 
     private void tick() {
         if (!scans.isEmpty()) {
-            pacer.offer(this::advanceInTurn);
+            pacer.offer(hasTime -> OptionalReads.run(() -> advanceInTurn(hasTime)));
         }
     }
 

@@ -246,10 +246,6 @@ final class NodeHealth {
                 "Check its disk; its log names the files.");
     }
 
-    static boolean isDamaged(NodeStatus status) {
-        return status.figures().getOrDefault(RepairFigures.DAMAGED_FILES, 0.0) > 0 || missingBodies(status) > 0;
-    }
-
     static long missingBodies(NodeStatus status) {
         return status.figures().getOrDefault(RepairFigures.MISSING_BODIES, 0.0).longValue();
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.health;
 
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
@@ -319,7 +321,7 @@ final class QueueDiagnostics {
         try {
             List<Suspect> due = findDue(nanoTime.getAsLong());
             if (!due.isEmpty()) {
-                blocking.execute(() -> examineRound(due));
+                blocking.execute(() -> OptionalReads.run(() -> examineRound(due)));
                 started = true;
             }
         } finally {
@@ -349,9 +351,6 @@ final class QueueDiagnostics {
 
     private void examineRound(List<Suspect> due) {
         try {
-            if (NodeHealth.isDamaged(node.status())) {
-                return; // reading a damaged message stops a node that cannot repair it
-            }
             long now = nanoTime.getAsLong();
             for (Suspect suspect : due) {
                 try {
@@ -373,6 +372,7 @@ final class QueueDiagnostics {
 
     private void diagnose(QueueStats queue, Observed known, long now) {
         known.examinedNanos = now;
+        known.changed = false; // first, so that a damaged message is not read every second
         Diagnosis.Blocker blocker = findBlocker(queue, known, now);
         Diagnosis.Hanging hanging = findHanging(queue, known, now);
         known.hanging = hanging;
@@ -386,7 +386,6 @@ final class QueueDiagnostics {
                 findTenantLimits(queue, known, now),
                 blocker != null && hanging != null && blocker.id() == hanging.id() ? null : hanging);
         known.nextMoveBytes = nextMoveBytes(queue);
-        known.changed = false;
     }
 
     private void onChanged(QueueStats queue, long now) {
@@ -545,12 +544,16 @@ final class QueueDiagnostics {
     private List<Sampled> sample(QueueStats queue, Set<MessageState> states, long fromId, int limit) {
         var found = new ArrayList<Sampled>();
         long[] bytes = {0};
+        try {
         node.scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
             found.add(Sampled.of(message));
             EncodedMessage body = message.message().payload();
             bytes[0] += body.payload().length + MessageSizes.headerBytes(body.contentType(), body.headers());
             return found.size() < limit && bytes[0] < SAMPLE_BYTES;
         });
+        } catch (OverloadedException damaged) { // a shorter sample is better than an outdated diagnosis
+            LOG.debug("cannot read a message of queue {}", queue.name(), damaged);
+        }
         return found;
     }
 }

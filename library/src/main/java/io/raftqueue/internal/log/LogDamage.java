@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.DiskFullException;
@@ -196,7 +197,7 @@ public final class LogDamage {
     MissingBodiesException onUnreadable(String name, Throwable failure) {
         Segment segment = fileOf(name);
         boolean known = SnapshotFile.isName(name) ? isSnapshotDamaged() : segment != null && segment.damaged;
-        if (!(known || report(name, failure))) {
+        if (!(known || report(name, failure) || OptionalReads.isActive())) {
             return null;
         }
         String reason = failure instanceof CorruptLogException corrupt ? corrupt.reason() : failure.toString();
@@ -274,6 +275,9 @@ public final class LogDamage {
 
     /** Returns the exception for a call that needs a missing body of this queue. */
     LogException forCaller(long queueUid, MissingBodiesException missing) {
+        if (OptionalReads.isActive()) {
+            return missing;
+        }
         if (!repairable) {
             return fail(missing);
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.member;
 
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions;
@@ -178,7 +179,7 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
 
     @Override
     public Map<Long, JobState> jobStates(RaftQueue<?> queue, List<Long> ids) {
-        return new MemberOutcomes(replica, threads.readers()).jobStates(queue.name(), ids);
+        return new MemberOutcomes(replica, OptionalReads.inherit(threads.readers())).jobStates(queue.name(), ids);
     }
 
     @Override
