@@ -268,6 +268,7 @@ class ActiveProblemsTest {
             var unused = orders.subscribe(1, message -> release.await());
             try {
                 await().atMost(TIMEOUT).until(() -> node.queueStats("orders").leased() == 1);
+                orders.changeSettings(Map.of("lease", "1m")); // the running lease stays, and so survives the skips
                 skipTimeUntil(node, () -> console.problemsOfOrders().contains("may hang"));
                 console.awaitBeginning(
                         "handler-hangs orders",

@@ -22,6 +22,14 @@ public final class ProblemTracker {
     /** A changed queue is watched until the sampler has seen the change. */
     static final int WATCH_CHECKS = 3;
 
+    /** Every start and election has these problems for a moment, so they begin only once they have lasted. */
+    private static final Set<String> TRANSIENT_KINDS = Set.of("no-leader", "not-ready", "member-away", "standby-away");
+
+    private static final int CONFIRM_CHECKS = 4;
+
+    /** No stats change when a consumer waits on a topic, or when the count of moved dead letters ends. */
+    private static final int REFRESH_CHECKS = 30;
+
     /** Stands for the node among the queues. No queue can have this name. */
     private static final String NODE = "";
 
@@ -33,7 +41,8 @@ public final class ProblemTracker {
      */
     public record Change(boolean began, String id, HealthIssue issue) {}
 
-    private record Seen(HealthIssue issue, long check) {}
+    /** @param misses the number of checks since then that did not find it */
+    private record Seen(HealthIssue issue, int misses) {}
 
     private final HealthMonitor health;
     private final InternalNode node;
@@ -44,6 +53,12 @@ public final class ProblemTracker {
 
     /** The queues to check, each with the number of its last check. */
     private final Map<String, Long> watched = new HashMap<>();
+
+    /** The queues whose problems depend on others: their subscribers, or their dead-letter queue. */
+    private final Map<String, List<String>> dependencies = new HashMap<>();
+
+    /** The number of consecutive checks that have found each transient problem, by id. */
+    private final Map<String, Integer> sightings = new HashMap<>();
 
     private final Map<String, Long> bytes = new HashMap<>();
     private long totalBytes;
@@ -67,7 +82,13 @@ public final class ProblemTracker {
         check += status.leaderId() == null ? 0 : 1;
         watchChangedQueues();
         checkNode(status);
-        if (status.leaderId() != null && !watched.isEmpty()) {
+        boolean refresh = check % REFRESH_CHECKS == 0;
+        if (status.leaderId() != null && (refresh || !watched.isEmpty())) {
+            dependencies.forEach((queue, others) -> {
+                if (refresh || others.stream().anyMatch(watched::containsKey)) {
+                    watched.putIfAbsent(queue, check);
+                }
+            });
             checkQueues(status);
         }
     }
@@ -77,6 +98,7 @@ public final class ProblemTracker {
         for (String queue : changes.deletedOf(bytes.keySet())) {
             totalBytes -= bytes.getOrDefault(queue, 0L);
             bytes.remove(queue);
+            dependencies.remove(queue);
             watch(queue);
         }
         for (QueueStats queue : changes.changed()) {
@@ -101,7 +123,7 @@ public final class ProblemTracker {
             issue.queues().forEach(this::watch);
         }
         if (!found.keySet().equals(nodeProblems)) { // a shortage, for example, also affects queues that do not change
-            nodeProblems = found.keySet();
+            nodeProblems = Set.copyOf(found.keySet());
             bytes.keySet().forEach(this::watch);
         }
         double findings = status.figures().getOrDefault(RepairFigures.FINDINGS, 0.0);
@@ -109,7 +131,15 @@ public final class ProblemTracker {
             damageFindings = findings;
             found.putIfAbsent(NodeHealth.DAMAGED_FILES, NodeHealth.repairedDamage(status));
         }
-        update(NODE, found);
+        sightings.keySet().retainAll(found.keySet());
+        found.entrySet().removeIf(problem -> isUnconfirmed(problem.getKey(), problem.getValue()));
+        update(NODE, found, status.leaderId() != null);
+    }
+
+    private boolean isUnconfirmed(String id, HealthIssue issue) {
+        return TRANSIENT_KINDS.contains(issue.kind())
+                && !active.getOrDefault(NODE, Map.of()).containsKey(id)
+                && sightings.merge(id, 1, Integer::sum) < CONFIRM_CHECKS;
     }
 
     private void checkQueues(NodeStatus status) {
@@ -117,7 +147,7 @@ public final class ProblemTracker {
         for (String name : List.copyOf(watched.keySet())) {
             QueueStats queue = node.queueStats(name);
             if (queue == null) {
-                update(name, Map.of());
+                update(name, Map.of(), true);
             } else {
                 queues.add(queue);
             }
@@ -131,8 +161,9 @@ public final class ProblemTracker {
                         .toList();
                 found.putIfAbsent(issue.kind() + " " + String.join(" ", names), issue);
             }
-            update(queue.name(), found);
-            if (dependsOnTime(queue) || dependsOnOthers(queue, report)) {
+            update(queue.name(), found, true);
+            noteDependencies(queue, report);
+            if (dependsOnTime(queue) || queue.leasesRefused() || node.refusesSends(queue.name())) {
                 watch(queue.name());
             }
         }
@@ -144,23 +175,33 @@ public final class ProblemTracker {
                 || (queue.depth() > 0 && !QueueHealth.isOverdue(queue, health.diagnostics.idleTime(queue)));
     }
 
-    private boolean dependsOnOthers(QueueStats queue, QueueReport report) {
-        return report.topics().isTopic(queue)
-                || (queue.settings().deadLetterQueue() != null && queue.dead() + report.moved(queue) > 0)
-                || queue.leasesRefused()
-                || node.refusesSends(queue.name());
+    private void noteDependencies(QueueStats queue, QueueReport report) {
+        List<String> others = new ArrayList<>();
+        report.topics().subscribers(queue).forEach(each -> others.add(each.stats().queue()));
+        String holder = queue.settings().deadLetterQueue();
+        if (holder != null && queue.dead() + report.moved(queue) > 0) {
+            others.add(holder);
+        }
+        if (others.isEmpty()) {
+            dependencies.remove(queue.name());
+        } else {
+            dependencies.put(queue.name(), others);
+        }
     }
 
-    private void update(String owner, Map<String, HealthIssue> found) {
+    private void update(String owner, Map<String, HealthIssue> found, boolean hasLeader) {
         Map<String, Seen> known = active.computeIfAbsent(owner, unused -> new LinkedHashMap<>());
+        if (hasLeader) {
+            known.replaceAll((id, seen) -> new Seen(seen.issue(), seen.misses() + 1));
+        }
         found.forEach((id, issue) -> {
-            if (known.put(id, new Seen(issue, check)) == null) {
+            if (known.put(id, new Seen(issue, 0)) == null) {
                 listener.accept(new Change(true, id, issue));
             }
         });
         for (var each = known.entrySet().iterator(); each.hasNext(); ) {
             var problem = each.next();
-            if (check - problem.getValue().check() >= CLEAR_CHECKS) {
+            if (problem.getValue().misses() >= CLEAR_CHECKS) {
                 listener.accept(
                         new Change(false, problem.getKey(), problem.getValue().issue()));
                 each.remove();

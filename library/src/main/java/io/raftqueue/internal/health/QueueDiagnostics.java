@@ -51,7 +51,8 @@ import org.slf4j.LoggerFactory;
  * <p>A group is reported as blocked if its first message has failed, is delayed for more than a minute, or has been leased for
  * a minute without new progress. The first 100 ready messages of each queue are examined.
  *
- * <p>A handler is reported as hanging if one of the first 16 leased messages stays leased for a minute without new progress.
+ * <p>A handler is reported as hanging if one of the first 16 leased messages has no new progress for a minute, or for the
+ * queue's lease if that is longer. They are listed by id, so a hanging one is among them once the earlier ones have ended.
  *
  * <p>Deliveries are reported as failing when at least three failures outnumber the acks of the last minute, or when nothing was
  * acknowledged and at least three messages await a retry.
@@ -76,6 +77,9 @@ final class QueueDiagnostics {
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
     /** Of the queues with ready messages. */
     private final Map<String, Idle> idle = new ConcurrentHashMap<>();
+
+    /** By the name of the source. */
+    private final Map<String, String> deadLetterQueues = new ConcurrentHashMap<>();
 
     private final InstantSource wallClock;
     private final DeliveryLimits limits;
@@ -238,6 +242,14 @@ final class QueueDiagnostics {
                 : Duration.ofNanos(nanoTime.getAsLong() - known.sinceNanos());
     }
 
+    /** Whether the queue holds dead letters of another. Never blocks. */
+    boolean holdsDeadLetters(QueueStats queue) {
+        return deadLetterQueues.entrySet().stream()
+                .filter(source -> source.getValue().equals(queue.name()))
+                .flatMap(source -> Stream.ofNullable(node.queueStats(source.getKey())))
+                .anyMatch(source -> node.countMoved(source) > 0);
+    }
+
     private static long delivered(QueueStats queue) {
         return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
     }
@@ -339,6 +351,7 @@ final class QueueDiagnostics {
         }
         changes.deletedOf(observed.keySet()).forEach(this::forget);
         changes.deletedOf(idle.keySet()).forEach(idle::remove);
+        changes.deletedOf(deadLetterQueues.keySet()).forEach(deadLetterQueues::remove);
         changes.changed().forEach(queue -> onChanged(queue, now));
         version = changes.version();
         suspects.values().removeIf(Suspect::isSettled);
@@ -389,6 +402,7 @@ final class QueueDiagnostics {
     }
 
     private void onChanged(QueueStats queue, long now) {
+        deadLetterQueues.compute(queue.name(), (name, before) -> queue.settings().deadLetterQueue());
         if (queue.depth() == 0) {
             idle.remove(queue.name());
         } else {
@@ -432,7 +446,7 @@ final class QueueDiagnostics {
         for (Listed message : leased) {
             Blocking held = Blocking.observe(known.leases.get(message), jobs.get(message.id()), now);
             leases.put(message, held);
-            if (first == null && now - held.since() > WINDOW.toNanos()) {
+            if (first == null && now - held.since() > Math.max(WINDOW.toNanos(), queue.settings().lease().toNanos())) {
                 first = new Diagnosis.Hanging(message.id(), Objects.requireNonNullElse(message.holder(), "a consumer"));
             }
         }

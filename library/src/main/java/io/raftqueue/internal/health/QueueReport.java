@@ -5,10 +5,8 @@ import io.raftqueue.internal.spi.InternalNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /** The problems of some queues at one moment, given which of them are topics, subscribers or dead-letter queues of the others. */
@@ -19,7 +17,6 @@ public final class QueueReport {
     private final List<QueueStats> queues;
     private final TopicHealth topics;
     private final Map<String, Long> moved = new HashMap<>();
-    private final Set<String> holders = new HashSet<>();
 
     QueueReport(
             InternalNode node,
@@ -34,10 +31,10 @@ public final class QueueReport {
         this.topics = TopicHealth.of(node, queues);
         for (QueueStats queue : queues) {
             String holder = queue.settings().deadLetterQueue();
-            long count = holder == null ? 0 : node.countMoved(queue);
-            if (holder != null && count > 0) {
-                holders.add(holder);
-                moved.put(queue.name(), visible.test(holder) ? count : 0);
+            // The first count starts periodic work, which an empty dead-letter queue does not need.
+            QueueStats held = holder == null || !visible.test(holder) ? null : node.queueStats(holder);
+            if (held != null && held.depth() + held.delayed() + held.leased() > 0) {
+                moved.put(queue.name(), node.countMoved(queue));
             }
         }
     }
@@ -60,11 +57,16 @@ public final class QueueReport {
         return issues(List.of(queue), topics.only(queue));
     }
 
+    /** Without a leader nothing can be consumed, and a dead-letter queue needs no consumers. */
+    private Duration idleTime(QueueStats queue) {
+        Duration idle = diagnostics.idleTime(queue);
+        return hasLeader && QueueHealth.isOverdue(queue, idle) && !diagnostics.holdsDeadLetters(queue) ? idle : Duration.ZERO;
+    }
+
     private List<HealthIssue> issues(List<QueueStats> selected, TopicHealth theirTopics) {
-        // Without a leader nothing can be consumed or acknowledged, and a dead-letter queue needs no consumers.
         var issues = new ArrayList<>(QueueHealth.of(
                 selected,
-                queue -> !hasLeader || holders.contains(queue.name()) ? Duration.ZERO : diagnostics.idleTime(queue),
+                this::idleTime,
                 diagnostics::of,
                 queue -> node.refusesSends(queue.name()),
                 node.load()::usage,

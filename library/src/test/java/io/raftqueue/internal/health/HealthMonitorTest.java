@@ -1,5 +1,9 @@
 package io.raftqueue.internal.health;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import io.raftqueue.internal.node.ClusterFixture;
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -87,9 +91,10 @@ class HealthMonitorTest {
     @Test
     void aJobHangsOnlyWithoutProgressEvenIfOthersComplete() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
-        jobs.changeSettings(Map.of("lease", "1h"));
         jobs.send("long");
-        String receipt = jobs.lease().receipt();
+        var job = jobs.lease();
+        job.extend(Duration.ofHours(1));
+        String receipt = job.receipt();
         for (byte step = 0; step < 5; step++) {
             var progress = new EncodedMessage(0, new byte[] {step}, "text/plain", Map.of(), Instant.EPOCH, null);
             node.jobs(jobs).storeProgress(receipt, progress).join();
@@ -103,6 +108,79 @@ class HealthMonitorTest {
             run(20);
         }
         assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    @Test
+    void aJobMayTakeAsLongAsTheLeaseOfItsQueue() throws InterruptedException {
+        queue("jobs").changeSettings(Map.of("lease", "3m"));
+        queue("jobs").send("long");
+        queue("jobs").lease().extend(Duration.ofHours(1));
+        run(170);
+        assertThat(changes).isEmpty();
+        run(30);
+        assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    @Test
+    void aFullQueueWithASlowConsumerHasOneProblem() throws InterruptedException {
+        queue("a").changeSettings(Map.of("maxMessages", "1"));
+        for (int i = 0; i < 2; i++) {
+            queue("a").send("1");
+            run(80);
+            queue("a").lease().ack();
+            run(1);
+        }
+        assertThat(changes).filteredOn(change -> change.contains("full")).containsExactly("+queue-full a");
+    }
+
+    private void moveDeadLetters(int sources) throws InterruptedException {
+        queue("parked").changeSettings(Map.of("lease", "1m"));
+        for (int i = 0; i < sources; i++) {
+            queue("q" + i).changeSettings(Map.of("deadLetterQueue", "parked"));
+            queue("q" + i).send("1");
+            queue("q" + i).lease().reject("invalid");
+        }
+        await().until(() -> node.queueStats("parked").depth() == sources);
+        run(90);
+    }
+
+    @Test
+    void aDeadLetterQueueNeedsNoConsumers() throws InterruptedException {
+        moveDeadLetters(1);
+        queue("parked").send("by hand");
+        run(5);
+        assertThat(changes).containsExactly("+dead-letters q0");
+        assertThat(health.ofQueue(node.queueStats("parked"), any -> true))
+                .map(HealthIssue::kind)
+                .doesNotContain("nobody-takes");
+
+        queue("parked").purge();
+        run(5);
+        assertThat(changes).containsExactly("+dead-letters q0", "-dead-letters q0");
+    }
+
+    @Test
+    @Tag("slow")
+    void idleQueuesWithMovedDeadLettersAreRarelyChecked() throws InterruptedException {
+        moveDeadLetters(200);
+        assertThat(allocatedBy(() -> run(60)) / 60).as("a check of one queue takes 20,000 bytes").isLessThan(200 * 2_000);
+    }
+
+    @Test
+    @Tag("slow")
+    void aShortElectionIsNoProblem(@TempDir Path directory) {
+        try (var cluster = new ClusterFixture(directory, 3).startAll()) {
+            cluster.queue(1).send("1");
+            List.of(1, 2, 3).forEach(cluster::stop);
+            var starting = new ProblemTracker(((MemberNode) cluster.start(1)).health(), change -> changes.add(change.issue().kind()));
+            starting.check();
+            starting.check();
+            assertThat(changes).doesNotContain("no-leader");
+            await().untilAsserted(() -> {
+                starting.check();
+                assertThat(changes).contains("no-leader");
+            });
+        }
     }
 
     @Test
