@@ -1,6 +1,5 @@
 package io.raftqueue.internal.deadletter;
 
-import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
@@ -8,6 +7,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;

@@ -177,7 +177,9 @@ public final class ProblemTracker {
 
     private void noteDependencies(QueueStats queue, QueueReport report) {
         List<String> others = new ArrayList<>();
-        report.topics().subscribers(queue).forEach(each -> others.add(each.stats().queue()));
+        report.topics()
+                .subscribers(queue)
+                .forEach(each -> others.add(each.stats().queue()));
         String holder = queue.settings().deadLetterQueue();
         if (holder != null && queue.dead() + report.moved(queue) > 0) {
             others.add(holder);

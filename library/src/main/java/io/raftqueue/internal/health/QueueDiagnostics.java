@@ -1,9 +1,8 @@
 package io.raftqueue.internal.health;
 
-import io.raftqueue.OverloadedException;
-import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
@@ -11,6 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.JobState;
 import io.raftqueue.internal.spi.QueueChanges;
@@ -402,7 +402,8 @@ final class QueueDiagnostics {
     }
 
     private void onChanged(QueueStats queue, long now) {
-        deadLetterQueues.compute(queue.name(), (name, before) -> queue.settings().deadLetterQueue());
+        deadLetterQueues.compute(
+                queue.name(), (name, before) -> queue.settings().deadLetterQueue());
         if (queue.depth() == 0) {
             idle.remove(queue.name());
         } else {
@@ -446,7 +447,10 @@ final class QueueDiagnostics {
         for (Listed message : leased) {
             Blocking held = Blocking.observe(known.leases.get(message), jobs.get(message.id()), now);
             leases.put(message, held);
-            if (first == null && now - held.since() > Math.max(WINDOW.toNanos(), queue.settings().lease().toNanos())) {
+            if (first == null
+                    && now - held.since()
+                            > Math.max(
+                                    WINDOW.toNanos(), queue.settings().lease().toNanos())) {
                 first = new Diagnosis.Hanging(message.id(), Objects.requireNonNullElse(message.holder(), "a consumer"));
             }
         }
@@ -559,12 +563,12 @@ final class QueueDiagnostics {
         var found = new ArrayList<Sampled>();
         long[] bytes = {0};
         try {
-        node.scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
-            found.add(Sampled.of(message));
-            EncodedMessage body = message.message().payload();
-            bytes[0] += body.payload().length + MessageSizes.headerBytes(body.contentType(), body.headers());
-            return found.size() < limit && bytes[0] < SAMPLE_BYTES;
-        });
+            node.scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
+                found.add(Sampled.of(message));
+                EncodedMessage body = message.message().payload();
+                bytes[0] += body.payload().length + MessageSizes.headerBytes(body.contentType(), body.headers());
+                return found.size() < limit && bytes[0] < SAMPLE_BYTES;
+            });
         } catch (OverloadedException damaged) { // a shorter sample is better than an outdated diagnosis
             LOG.debug("cannot read a message of queue {}", queue.name(), damaged);
         }

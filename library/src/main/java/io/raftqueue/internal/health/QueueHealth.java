@@ -317,7 +317,8 @@ public final class QueueHealth {
                 "A handler of " + queue.name() + " may hang: " + message.holder() + " has held message " + message.id()
                         + " for over a minute without progress",
                 "A thread dump of that process shows what it waits for. Fix that, restart the consumer, or end the lease (\"queue release "
-                        + queue.name() + " " + message.id() + "\"). If the job is only long, let it report progress, or raise the queue's lease.",
+                        + queue.name() + " " + message.id()
+                        + "\"). If the job is only long, let it report progress, or raise the queue's lease.",
                 List.of(queue.name()),
                 message.id());
     }

@@ -60,7 +60,9 @@ public final class QueueReport {
     /** Without a leader nothing can be consumed, and a dead-letter queue needs no consumers. */
     private Duration idleTime(QueueStats queue) {
         Duration idle = diagnostics.idleTime(queue);
-        return hasLeader && QueueHealth.isOverdue(queue, idle) && !diagnostics.holdsDeadLetters(queue) ? idle : Duration.ZERO;
+        return hasLeader && QueueHealth.isOverdue(queue, idle) && !diagnostics.holdsDeadLetters(queue)
+                ? idle
+                : Duration.ZERO;
     }
 
     private List<HealthIssue> issues(List<QueueStats> selected, TopicHealth theirTopics) {

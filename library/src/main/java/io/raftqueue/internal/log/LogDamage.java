@@ -1,7 +1,7 @@
 package io.raftqueue.internal.log;
 
-import io.raftqueue.internal.lifecycle.OptionalReads;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.member;
 
-import io.raftqueue.internal.lifecycle.OptionalReads;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions;
@@ -18,6 +17,7 @@ import io.raftqueue.internal.command.TenantStats;
 import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.OptionalReads;
 import io.raftqueue.internal.node.CallLimits;
 import io.raftqueue.internal.node.QueueMapOperations;
 import io.raftqueue.internal.node.ReplicatedNode;

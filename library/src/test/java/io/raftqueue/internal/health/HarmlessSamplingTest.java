@@ -1,6 +1,5 @@
 package io.raftqueue.internal.health;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -86,7 +85,13 @@ class HarmlessSamplingTest {
     }
 
     private MemberNode start() throws InterruptedException {
-        RaftNode node = RaftNode.builder().id("alone").directory(directory).standalone().jmx(false).timeout(TIMEOUT).start();
+        RaftNode node = RaftNode.builder()
+                .id("alone")
+                .directory(directory)
+                .standalone()
+                .jmx(false)
+                .timeout(TIMEOUT)
+                .start();
         node.awaitReady(TIMEOUT);
         return (MemberNode) node;
     }

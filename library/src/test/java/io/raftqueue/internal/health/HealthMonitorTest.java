@@ -1,10 +1,7 @@
 package io.raftqueue.internal.health;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import io.raftqueue.internal.node.ClusterFixture;
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
 import io.raftqueue.RaftNode;
@@ -13,9 +10,11 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.time.SkippingClock;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The sampler and the tracker of a real node, driven one tick at a time. */
 class HealthMonitorTest {
@@ -163,7 +163,9 @@ class HealthMonitorTest {
     @Tag("slow")
     void idleQueuesWithMovedDeadLettersAreRarelyChecked() throws InterruptedException {
         moveDeadLetters(200);
-        assertThat(allocatedBy(() -> run(60)) / 60).as("a check of one queue takes 20,000 bytes").isLessThan(200 * 2_000);
+        assertThat(allocatedBy(() -> run(60)) / 60)
+                .as("a check of one queue takes 20,000 bytes")
+                .isLessThan(200 * 2_000);
     }
 
     @Test
@@ -172,7 +174,9 @@ class HealthMonitorTest {
         try (var cluster = new ClusterFixture(directory, 3).startAll()) {
             cluster.queue(1).send("1");
             List.of(1, 2, 3).forEach(cluster::stop);
-            var starting = new ProblemTracker(((MemberNode) cluster.start(1)).health(), change -> changes.add(change.issue().kind()));
+            var starting = new ProblemTracker(
+                    ((MemberNode) cluster.start(1)).health(),
+                    change -> changes.add(change.issue().kind()));
             starting.check();
             starting.check();
             assertThat(changes).doesNotContain("no-leader");
