@@ -5,6 +5,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.health.HealthIssue;
 import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.spi.InternalNode;
@@ -16,7 +17,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
@@ -132,19 +134,22 @@ final class QueueHealth {
 
         List<QueueStats> queues = member.queues();
         Map<String, Object> details = new LinkedHashMap<>(report.details());
-        List<String> problems = health.summary().stream()
+        List<HealthIssue> summary = health.summary();
+        List<String> problems = summary.stream()
                 .map(issue -> issue.description() + ". " + issue.remedy())
                 .toList();
         if (!problems.isEmpty()) {
             details.put("problems", problems);
         }
-        addRefusal(details, "refusedLeases", "new leases", queues, QueueStats::leasesRefused);
+        // The summary names only three queues of each problem.
+        List<HealthIssue> all = summary.stream().anyMatch(HealthIssue::critical) ? health.all() : List.of();
+        addRefusal(details, "refusedLeases", "new leases", queues, affected(all, "leases-refused"));
         addRefusal(
                 details,
                 "refusedSends",
                 "sends with a delay, group, priority, name, tenant or key",
                 queues,
-                queue -> member.refusesSends(queue.name()));
+                affected(all, "queue-sends-refused"));
         List<String> tenants = queues.stream()
                 .filter(health::usesTenants)
                 .sorted(Comparator.comparingLong(queue -> -queue.depth() - queue.delayed()))
@@ -158,14 +163,17 @@ final class QueueHealth {
         return new Report(report.status(), details);
     }
 
+    private static Set<String> affected(List<HealthIssue> issues, String kind) {
+        return issues.stream()
+                .filter(issue -> issue.kind().equals(kind))
+                .flatMap(issue -> issue.queues().stream())
+                .collect(Collectors.toSet());
+    }
+
     private static void addRefusal(
-            Map<String, Object> details,
-            String key,
-            String requests,
-            List<QueueStats> queues,
-            Predicate<QueueStats> refused) {
+            Map<String, Object> details, String key, String requests, List<QueueStats> queues, Set<String> refused) {
         List<String> names = queues.stream()
-                .filter(refused)
+                .filter(queue -> refused.contains(queue.name()))
                 .sorted(Comparator.comparingLong(
                         queue -> -(queue.depth() + queue.leased() + queue.delayed() + queue.dead())))
                 .map(QueueStats::name)
