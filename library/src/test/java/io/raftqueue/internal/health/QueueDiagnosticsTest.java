@@ -200,7 +200,10 @@ class QueueDiagnosticsTest {
 
         assertThat(TenantLimits.of(queue, largest, false).refused().get(0).description())
                 .contains("acme", "heap");
-        assertThat(TenantLimits.of(queue, largest, true)).isEqualTo(TenantLimits.NONE);
+        assertThat(TenantLimits.of(queue, largest, true).toReport()).isEmpty();
+        assertThat(TenantLimits.of(queue, largest, true).refused())
+                .as("for Spring's health")
+                .hasSize(1);
     }
 
     @Test
