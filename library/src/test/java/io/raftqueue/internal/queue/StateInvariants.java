@@ -389,6 +389,11 @@ public final class StateInvariants {
         }
 
         @Override
+        public void configured(Command.Configure command, ReplicatedQueueStats.Settings previous) {
+            next.configured(command, previous);
+        }
+
+        @Override
         public void secret(long secret) {
             next.secret(secret);
         }
