@@ -12,18 +12,21 @@ import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.spi.QueueMetric;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import io.raftqueue.spring.internal.outbox.JdbcOutbox;
+import io.raftqueue.spring.internal.support.Futures;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
 final class QueueHealth {
     private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
+    private static final long TENANTS_TIMEOUT_MILLIS = 1_000;
     private static final int MAX_NAMED_QUEUES = 10;
 
     private final QueueProvider provider;
@@ -150,17 +153,25 @@ final class QueueHealth {
                 "sends with a delay, group, priority, name, tenant or key",
                 queues,
                 affected(all, "queue-sends-refused"));
-        List<String> tenants = queues.stream()
-                .filter(health::usesTenants)
-                .sorted(Comparator.comparingLong(queue -> -queue.depth() - queue.delayed()))
-                .limit(MAX_NAMED_QUEUES)
-                .map(health::refusedTenants)
-                .flatMap(List::stream)
-                .toList();
+        List<String> tenants = refusedTenants(health, queues);
         if (!tenants.isEmpty()) {
             details.put("refusedTenants", tenants);
         }
         return new Report(report.status(), details);
+    }
+
+    /** Looks at the longest queues that have tenants. A node that does not answer in time shows that in its status. */
+    private static List<String> refusedTenants(HealthMonitor health, List<QueueStats> queues) {
+        var lookups = queues.stream()
+                .filter(health::usesTenants)
+                .sorted(Comparator.comparingLong(queue -> -queue.depth() - queue.delayed()))
+                .limit(MAX_NAMED_QUEUES)
+                .map(queue -> health.refusedTenants(queue.name()).exceptionally(stopped -> List.of()))
+                .toList();
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TENANTS_TIMEOUT_MILLIS);
+        return lookups.stream()
+                .flatMap(lookup -> Futures.getOrElse(lookup, deadline - System.nanoTime(), List.of()).stream())
+                .toList();
     }
 
     private static Set<String> affected(List<HealthIssue> issues, String kind) {

@@ -2,6 +2,7 @@ package io.raftqueue.internal.health;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
+import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.command.StoredMessage;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
@@ -9,6 +10,7 @@ import io.raftqueue.internal.spi.InternalNode;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -139,10 +141,15 @@ public final class HealthMonitor {
         return diagnostics.usesTenants(queue);
     }
 
-    /** Names those of the largest tenants whose sends are refused, each with its limit. */
-    public List<String> refusedTenants(QueueStats queue) {
-        return diagnostics.of(queue).tenants().refused().stream()
-                .map(refused -> refused.tenant() + " of queue " + queue.name() + ", by " + refused.limit().text)
-                .toList();
+    /** Names those of the largest tenants whose sends are refused now, each with its limit. Bypasses the cache, and reads no bodies. */
+    public CompletableFuture<List<String>> refusedTenants(String queue) {
+        ReplicatedQueueStats stats = node.replicatedStats(queue);
+        if (stats == null) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        return node.largestTenants(queue)
+                .thenApply(largest -> TenantLimits.of(stats, largest, false).refused().stream()
+                        .map(refused -> refused.tenant() + " of queue " + queue + ", by " + refused.limit().text)
+                        .toList());
     }
 }

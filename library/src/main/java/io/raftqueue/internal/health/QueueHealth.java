@@ -255,10 +255,9 @@ public final class QueueHealth {
             if (diagnosis.hanging() != null && queue.leased() > 0) {
                 found.add(hanging(queue, diagnosis.hanging()));
             }
-            diagnosis
-                    .tenants()
-                    .toReport()
-                    .ifPresent(tenant -> found.add(tenantRefused(queue, tenant, usage.apply(queue.name()))));
+            if (!diagnosis.tenants().refused().isEmpty()) {
+                found.add(tenantRefused(queue, diagnosis.tenants().refused().get(0), usage.apply(queue.name())));
+            }
             if (diagnosis.unmovable() != null) {
                 found.add(unmovable(queue, diagnosis.unmovable()));
             }
@@ -280,7 +279,7 @@ public final class QueueHealth {
         // The parts of the queue stand for those of its largest tenant.
         String remedy = switch (tenant.limit()) {
             case MAX_MESSAGES -> "Add consumers, purge the tenant, or raise tenantMaxMessages";
-            case HEAP, HEAP_OF_QUEUE -> UsagePart.largest(usage.heapParts()).remedyOr(UsagePart.MORE_HEAP);
+            case HEAP -> UsagePart.largest(usage.heapParts()).remedyOr(UsagePart.MORE_HEAP);
             case DISK -> UsagePart.largest(usage.diskParts()).remedyOr(UsagePart.MORE_DISK);
         };
         return new HealthIssue(

@@ -7,7 +7,6 @@ import io.raftqueue.internal.command.TenantStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +22,6 @@ record TenantLimits(List<Refused> refused, @Nullable String throttled, boolean a
     enum Limit {
         MAX_MESSAGES("tenantMaxMessages"),
         HEAP("its share of the heap"),
-        /** The whole queue has used up its share too, which is a problem of its own. */
-        HEAP_OF_QUEUE("its share of the heap"),
         DISK("its share of the disk");
 
         final String text;
@@ -61,10 +58,10 @@ record TenantLimits(List<Refused> refused, @Nullable String throttled, boolean a
                         Limit.MAX_MESSAGES,
                         "tenant " + tenant.name() + ", which has reached tenantMaxMessages="
                                 + queue.settings().get(Setting.TENANT_MAX_MESSAGES)));
-            } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT)) {
+            } else if (tenant.isAt(TenantStats.AT_HEAP_LIMIT) && !heapFull) {
                 found.add(new Refused(
                         tenant.name(),
-                        heapFull ? Limit.HEAP_OF_QUEUE : Limit.HEAP,
+                        Limit.HEAP,
                         "tenant " + tenant.name() + ", which has used up its share of the heap"));
             } else if (tenant.isAt(TenantStats.AT_DISK_LIMIT)) {
                 found.add(new Refused(
@@ -97,13 +94,6 @@ record TenantLimits(List<Refused> refused, @Nullable String throttled, boolean a
             return rate;
         }
         return leases + " or " + rate;
-    }
-
-    /** Returns the largest tenant whose refusal no problem of the whole queue explains. */
-    Optional<Refused> toReport() {
-        return refused.stream()
-                .filter(tenant -> tenant.limit() != Limit.HEAP_OF_QUEUE)
-                .findFirst();
     }
 
     /** Returns these limits, but with the throttling of an earlier moment. */

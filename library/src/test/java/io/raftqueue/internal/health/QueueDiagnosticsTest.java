@@ -200,10 +200,7 @@ class QueueDiagnosticsTest {
 
         assertThat(TenantLimits.of(queue, largest, false).refused().get(0).description())
                 .contains("acme", "heap");
-        assertThat(TenantLimits.of(queue, largest, true).toReport()).isEmpty();
-        assertThat(TenantLimits.of(queue, largest, true).refused())
-                .as("for Spring's health")
-                .hasSize(1);
+        assertThat(TenantLimits.of(queue, largest, true)).isEqualTo(TenantLimits.NONE);
     }
 
     @Test
