@@ -68,8 +68,6 @@ class PayloadFidelityTest {
 
     @BeforeEach
     void listen() {
-        // Each loader has its own default codecs, which have not warned yet.
-        Thread.currentThread().setContextClassLoader(new ClassLoader(originalLoader) {});
         log.start();
         logger.addAppender(log);
     }
@@ -79,6 +77,14 @@ class PayloadFidelityTest {
         logger.detachAppender(log);
         Thread.currentThread().setContextClassLoader(originalLoader);
         TimeZone.setDefault(originalZone);
+    }
+
+    /**
+     * Each loader has its own default codecs, which have not warned yet. A test calls this itself, because under a timeout
+     * its setup runs on another thread.
+     */
+    private void useNewCodecs() {
+        Thread.currentThread().setContextClassLoader(new ClassLoader(originalLoader) {});
     }
 
     static List<String> zones() {
@@ -102,6 +108,7 @@ class PayloadFidelityTest {
     @Tag("gate")
     @SuppressWarnings("unchecked") // the class is that of the value
     void arrivesEqualOrTheSenderIsTold(String zone, Route route, boolean ownMapper) {
+        useNewCodecs();
         TimeZone.setDefault(TimeZone.getTimeZone(zone));
         ObjectMapper mapper = new ObjectMapper()
                 .findAndRegisterModules()
@@ -183,6 +190,7 @@ class PayloadFidelityTest {
     @ParameterizedTest
     @MethodSource("zones")
     void theBytesAreThoseOfTheRelease(String zone) throws IOException {
+        useNewCodecs();
         TimeZone.setDefault(TimeZone.getTimeZone(zone));
         assertThat(PayloadSamples.json().entrySet())
                 .map(json -> json.getKey() + " " + json.getValue())
@@ -194,6 +202,7 @@ class PayloadFidelityTest {
 
     @Test
     void typeArgumentsAreAssumedOnlyIfTheReadersTypeIsUnknown() throws IOException {
+        useNewCodecs();
         var page = new Page<>(List.of(5L, Path.of("/var"), new PayloadSamples.Mail()));
         JsonCodec.of(Object.class).encode(Map.of("page", page));
         assertThat(log.list).isEmpty();
