@@ -107,6 +107,9 @@
     <amqp-client.version>5.38.0</amqp-client.version>
     <jnats.version>2.21.4</jnats.version>
     <artemis.version>2.57.0</artemis.version>
+    <db-scheduler.version>16.7.1</db-scheduler.version>
+    <hikari.version>7.1.0</hikari.version>
+    <postgresql.version>42.7.14</postgresql.version>
     <axe.version>4.11.3</axe.version>
 
     <error-prone.version>2.42.0</error-prone.version>

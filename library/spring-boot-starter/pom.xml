@@ -24,7 +24,6 @@
     <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
     <mariadb.version>3.5.8</mariadb.version>
     <mysql.version>9.7.0</mysql.version>
-    <postgresql.version>42.7.14</postgresql.version>
     <absent.dependencies>org.springframework.boot:spring-boot-health,tools.jackson.core:*</absent.dependencies>
     <test.forks>2</test.forks>
   </properties>

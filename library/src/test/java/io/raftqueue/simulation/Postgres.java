@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** A PostgreSQL server on a free loopback port, with a temporary directory. It refuses root, so root runs it as nobody. */
@@ -15,14 +16,30 @@ public final class Postgres implements AutoCloseable {
 
     private final Path binaries = binaries();
     private final int port = FreePorts.one();
-    private final Path directory = Files.createTempDirectory("postgres-");
+    private final Path directory;
+    private final Map<String, String> environment;
 
-    /** Returns when the server accepts connections. */
+    /** Starts a server that does not sync. */
     public Postgres() throws IOException, InterruptedException {
+        this(Files.createTempDirectory("postgres-"), Map.of(), "-c fsync=off");
+    }
+
+    /**
+     * Returns when the server accepts connections.
+     *
+     * @param directory is given to the server's user with its files, and deleted by {@link #close}
+     * @param options further options of the server
+     */
+    public Postgres(Path directory, Map<String, String> environment, String options)
+            throws IOException, InterruptedException {
+        this.directory = directory;
+        this.environment = environment;
         if (ROOT) {
-            Files.setOwner(
-                    directory,
-                    directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+            var nobody =
+                    directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+            for (Path file : filesDeepestFirst()) {
+                Files.setOwner(file, nobody);
+            }
         }
         run("initdb", "--username=test", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync");
         run(
@@ -31,12 +48,18 @@ public final class Postgres implements AutoCloseable {
                 "--wait",
                 "--timeout=120",
                 "--log=" + directory.resolve("server.log"),
-                "--options=-p " + port + " -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c fsync=off");
+                "--options=-p " + port + " -c listen_addresses=127.0.0.1 -c unix_socket_directories= " + options);
     }
 
     /** Returns the JDBC URL, which includes the user. */
     public String url() {
         return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=test";
+    }
+
+    /** Returns the process whose children are the server's other processes. */
+    public long pid() throws IOException {
+        return Long.parseLong(
+                Files.readAllLines(directory.resolve("data/postmaster.pid")).get(0));
     }
 
     /** Debian keeps the server's programs off the PATH. */
@@ -57,12 +80,12 @@ public final class Postgres implements AutoCloseable {
         command.addAll(List.of(binaries.resolve(program).toString(), "--pgdata=" + directory.resolve("data")));
         command.addAll(List.of(arguments));
         Path output = directory.resolve(program + ".out");
-        Process process = new ProcessBuilder(command)
+        var builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        if (process.waitFor() != 0) {
+                .redirectOutput(output.toFile());
+        builder.environment().putAll(environment);
+        if (builder.start().waitFor() != 0) {
             throw new IOException(command + " failed: " + Files.readString(output));
         }
     }
@@ -70,10 +93,14 @@ public final class Postgres implements AutoCloseable {
     @Override
     public void close() throws IOException, InterruptedException {
         run("pg_ctl", "stop", "--wait", "--mode=immediate");
+        for (Path file : filesDeepestFirst()) {
+            Files.delete(file);
+        }
+    }
+
+    private List<Path> filesDeepestFirst() throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+            return files.sorted(Comparator.reverseOrder()).toList();
         }
     }
 }

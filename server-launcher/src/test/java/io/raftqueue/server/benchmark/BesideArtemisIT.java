@@ -1,27 +1,17 @@
 package io.raftqueue.server.benchmark;
 
-import static io.raftqueue.server.benchmark.BestPeerTable.OURS;
-
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.server.benchmark.BestPeerTable.Row;
 import io.raftqueue.server.benchmark.EmbeddedQueue.Worker;
 import io.raftqueue.server.benchmark.Workloads.Latency;
-import io.raftqueue.server.faults.FaultyDisk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apache.activemq.artemis.utils.VersionLoader;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,16 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("benchmark")
 final class BesideArtemisIT {
-    private static final List<String> SYSTEMS = Stream.concat(
-                    Stream.of(OURS),
-                    Stream.of(System.getProperty("benchmark.journals", "NIO,UNBUFFERED,AIO")
-                            .split(",")))
-            .toList();
-
     /** Long enough to include the tasks that run every few seconds. Half as much time passes before it. */
     private static final long IDLE_NANOS = 8 * EmbeddedSystem.NANOS;
 
-    private static final Row START = Row.cost("JVM start to first ack", " s");
     private static final Row IDLE_CPU = Row.cost("Idle CPU, soon after the start", " %");
     private static final Row IDLE_WAKE_UPS = Row.cost("Idle wake-ups", "/s");
     private static final Row P50 = Row.cost("Send to handler, p50", " ms");
@@ -68,10 +51,6 @@ final class BesideArtemisIT {
             .filter(rate -> Case.isSelected(rate.label()))
             .toList();
 
-    private final List<ProcessGroup> running = new ArrayList<>();
-    private Duration fsyncDelay;
-    private long fsyncNanos;
-
     @TempDir
     Path directory;
 
@@ -88,40 +67,31 @@ final class BesideArtemisIT {
         compare(Duration.ofMillis(2));
     }
 
-    @AfterEach
-    void killAll() {
-        running.forEach(ProcessGroup::close);
-        running.clear();
-    }
-
-    private void compare(Duration delay) throws Exception {
-        fsyncDelay = delay;
-        fsyncNanos = medianFsyncNanos() + delay.toNanos();
-        EmbeddedArtemis.extractNativeLibrary(directory);
+    private void compare(Duration fsyncDelay) throws Exception {
         var table = new BestPeerTable();
-        if (isAnySelected(START, IDLE_CPU, IDLE_WAKE_UPS)) {
-            compareIdle(table);
+        try (var launcher = new EmbeddedLauncher(directory, fsyncDelay)) {
+            if (isAnySelected(EmbeddedLauncher.START, IDLE_CPU, IDLE_WAKE_UPS)) {
+                compareIdle(launcher, table);
+            }
+            if (isAnySelected(P50, P99) || !RATES.isEmpty()) {
+                compareUnderLoad(launcher, table);
+            }
+            launcher.printBesideArtemis(table);
         }
-        if (isAnySelected(P50, P99) || !RATES.isEmpty()) {
-            compareUnderLoad(table);
-        }
-        System.out.printf(
-                "Medians of %d rounds; an fsync takes %d us.%n", InterleavedComparison.ROUNDS, fsyncNanos / 1_000);
-        table.print("Artemis " + VersionLoader.getVersion().getFullVersion());
     }
 
     /** Each round starts new JVMs. */
-    private void compareIdle(BestPeerTable table) throws Exception {
+    private static void compareIdle(EmbeddedLauncher launcher, BestPeerTable table) throws Exception {
         for (int round = 0; round < InterleavedComparison.ROUNDS; round++) {
-            measureIdle(startAll(table), table);
-            killAll();
+            measureIdle(launcher.startAll(table), table);
+            launcher.killAll();
         }
     }
 
     /** All rounds use the same warm JVMs, and each begins with another system. */
-    private void compareUnderLoad(BestPeerTable table) throws Exception {
+    private static void compareUnderLoad(EmbeddedLauncher launcher, BestPeerTable table) throws Exception {
         var discarded = new BestPeerTable();
-        List<EmbeddedSystem> systems = startAll(discarded);
+        List<EmbeddedSystem> systems = launcher.startAll(discarded);
         InterleavedComparison.warmUp(unused -> measureLoad(systems, discarded));
         for (int round = 0; round < InterleavedComparison.ROUNDS; round++) {
             Collections.rotate(systems, 1);
@@ -131,37 +101,6 @@ final class BesideArtemisIT {
 
     private static boolean isAnySelected(Row... rows) {
         return Stream.of(rows).map(Row::label).anyMatch(Case::isSelected);
-    }
-
-    /** Starts the systems one after another in new directories, and measures how long each takes. */
-    private List<EmbeddedSystem> startAll(BestPeerTable table) throws IOException {
-        List<EmbeddedSystem> systems = new ArrayList<>();
-        for (String name : SYSTEMS) {
-            Path home = Files.createTempDirectory(directory, name);
-            FaultyDisk disk = FaultyDisk.below(home, directory).slowFsync(fsyncDelay);
-            var group = new ProcessGroup(home, disk.environment());
-            running.add(group);
-            long start = System.nanoTime();
-            var system = new EmbeddedSystem(name, launch(group, name), disk, fsyncNanos);
-            system.passOneMessage();
-            table.add(START, name, (System.nanoTime() - start) / 1e9);
-            systems.add(system);
-        }
-        return systems;
-    }
-
-    private LoadJvm launch(ProcessGroup group, String name) throws IOException {
-        String data = group.directory().resolve("data").toString();
-        return name.equals(OURS)
-                ? new LoadJvm(group, name, List.of(), EmbeddedRaftQueue.class, data)
-                : new LoadJvm(
-                        group,
-                        name,
-                        List.of("-Djava.library.path=" + directory),
-                        EmbeddedArtemis.class,
-                        data,
-                        name,
-                        Long.toString(fsyncNanos));
     }
 
     /** Each system has one waiting handler. They idle at the same time, because only their own threads are counted. */
@@ -199,21 +138,5 @@ final class BesideArtemisIT {
                         rate.measurement().of(system));
             }
         }
-    }
-
-    /** Times writes of one block into a preallocated file, as a journal makes them. */
-    private long medianFsyncNanos() throws IOException {
-        long[] nanos = new long[201];
-        Path probe = Files.write(directory.resolve("probe"), new byte[4096 * nanos.length]);
-        try (FileChannel file = FileChannel.open(probe, StandardOpenOption.WRITE)) {
-            for (int i = 0; i < nanos.length; i++) {
-                long start = System.nanoTime();
-                file.write(ByteBuffer.allocate(4096));
-                file.force(false);
-                nanos[i] = System.nanoTime() - start;
-            }
-        }
-        Arrays.sort(nanos);
-        return nanos[nanos.length / 2];
     }
 }

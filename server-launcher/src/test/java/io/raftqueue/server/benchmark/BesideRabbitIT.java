@@ -21,6 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the Java client, with its defaults, with RabbitMQ's. Each is connected to the leader of three processes that
  * fsync, directly or over the same kind of delayed link. Messages have 100 bytes unless a case says otherwise.
  *
+ * <p>A default single handler waits for a commit between messages, as RabbitMQ's does at prefetch 1. A pipelined one corresponds
+ * to prefetch 250, which RabbitMQ has unless a case says otherwise.
+ *
  * <p>{@code -Drabbitmq.bin=DIR} names the directory with {@code rabbitmq-server} and {@code epmd}; without it, only
  * RaftQueue is measured. {@code -Dbenchmark.cases=REGEX} selects cases by their label.
  */
@@ -29,6 +32,9 @@ final class BesideRabbitIT {
     private static final int PREFETCH = 250;
     private static final Handlers EIGHT = new Handlers(8, PREFETCH, false);
     private static final Handlers MANY = new Handlers(64, PREFETCH, false);
+    private static final Handlers ONE = new Handlers(1, PREFETCH, false);
+    private static final Handlers PIPELINED = new Handlers(1, PREFETCH, false, new Order(true, 0, 1));
+    private static final Handlers BLOCKING = new Handlers(1, PREFETCH, true);
 
     private static final List<Case> CASES = List.of(
             new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
@@ -43,9 +49,13 @@ final class BesideRabbitIT {
             new Case(
                     "handled/s, 64 at a time",
                     system -> system.handledPerSecond(0, new Handlers(64, 64, false), Duration.ZERO, 40_000)),
+            new Case("handled/s, 1 handler", system -> system.handledPerSecond(0, ONE, Duration.ZERO, 15_000)),
             new Case(
-                    "handled/s, 1 handler",
-                    system -> system.handledPerSecond(0, new Handlers(1, PREFETCH, false), Duration.ZERO, 15_000)),
+                    "handled/s, 1 handler, prefetch 1",
+                    system -> system.handledPerSecond(0, new Handlers(1, 1, false), Duration.ZERO, 15_000)),
+            new Case(
+                    "handled/s, 1 handler, pipelined",
+                    system -> system.handledPerSecond(0, PIPELINED, Duration.ZERO, 60_000)),
             new Case(
                     "handled/s, 8 handlers, 2 ms away",
                     system -> system.handledPerSecond(2, EIGHT, Duration.ZERO, 50_000)),
@@ -71,10 +81,6 @@ final class BesideRabbitIT {
             new Case("slow disk: sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
             new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)));
 
-    private static final Handlers ONE = new Handlers(1, PREFETCH, false);
-    private static final Handlers PIPELINED = new Handlers(1, PREFETCH, false, new Order(true, 0, 1));
-    private static final Handlers BLOCKING = new Handlers(1, PREFETCH, true);
-
     private static final List<Case> SERVICE_CASES = List.of(
             new Case(
                     "p99 us, 50 queues, 200/s, 20 ms away",
@@ -94,6 +100,12 @@ final class BesideRabbitIT {
             new Case(
                     "handled/s, 1 handler of 5 ms",
                     system -> system.handledPerSecond(2, BLOCKING, Duration.ofMillis(5), 500)),
+            new Case(
+                    "handled/s, 1 handler of 5 ms, prefetch 1",
+                    system -> system.handledPerSecond(2, new Handlers(1, 1, true), Duration.ofMillis(5), 500)),
+            new Case(
+                    "handled/s, 1 handler of 5 ms, pipelined",
+                    system -> system.handledPerSecond(2, PIPELINED, Duration.ofMillis(5), 500)),
             new Case(
                     "handled/s, 50 queues with such a handler",
                     system -> system.handledPerSecond(2, 50, BLOCKING, Duration.ofMillis(5), 8_000)),
@@ -148,7 +160,7 @@ final class BesideRabbitIT {
         Map<String, String> disk = slowDisks();
         try (var rabbit = startRabbit(disk);
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
-                var ours = new EmbeddedCluster(directory.resolve("ours"), disk)) {
+                var ours = new EmbeddedCluster(directory.resolve("ours"), LoadJvm.shippedJar(), disk)) {
             InterleavedComparison.warmUp(turns -> measureInMembers(cases, ours, null, turns));
             InterleavedComparison.compareWith(nameOf(rabbit), turns -> measureInMembers(cases, ours, theirs, turns));
         }

@@ -35,16 +35,19 @@ final class BestPeerTable {
                 .add(sample);
     }
 
-    /** Prints the medians as a Markdown table. */
-    void print(String peerHeading) {
-        System.out.printf("| Workload | %s | %s | Ratio | Ratio in single rounds | Best |%n", OURS, peerHeading);
+    /** Prints the medians as a Markdown table, with the rows that these peers have. */
+    void print(String peerHeading, List<String> peers) {
+        System.out.printf("%n| Workload | %s | %s | Ratio | Ratio in single rounds | Best |%n", OURS, peerHeading);
         System.out.println("|---|---|---|---|---|---|");
-        samples.forEach(BestPeerTable::printRow);
+        samples.forEach((row, bySystem) -> {
+            if (bySystem.keySet().containsAll(peers)) {
+                printRow(row, bySystem, peers);
+            }
+        });
     }
 
-    private static void printRow(Row row, Map<String, List<Double>> bySystem) {
-        String best = bySystem.keySet().stream()
-                .filter(system -> !system.equals(OURS))
+    private static void printRow(Row row, Map<String, List<Double>> bySystem, List<String> peers) {
+        String best = peers.stream()
                 .max(Comparator.comparingDouble(
                         system -> median(bySystem.get(system)) * (row.higherIsBetter() ? 1 : -1)))
                 .orElseThrow();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apache.activemq.artemis.api.core.ActiveMQException;
+import org.apache.activemq.artemis.api.core.Message;
 import org.apache.activemq.artemis.api.core.QueueConfiguration;
 import org.apache.activemq.artemis.api.core.RoutingType;
 import org.apache.activemq.artemis.api.core.client.ActiveMQClient;
@@ -21,7 +22,11 @@ import org.apache.activemq.artemis.core.config.impl.ConfigurationImpl;
 import org.apache.activemq.artemis.core.server.JournalType;
 import org.apache.activemq.artemis.core.server.embedded.EmbeddedActiveMQ;
 
-/** Artemis through its core API, which is faster than JMS: in-VM, with JMX and without security. */
+/**
+ * Artemis in-VM and with JMX. As the chapter "Performance Tuning" of its manual advises, it has no security, a pool of journal
+ * files and a tuned buffer timeout, and is used through the core API with long-lived sessions. The advice that gives up
+ * durability is not followed.
+ */
 final class EmbeddedArtemis implements EmbeddedQueue {
     private static final String URL = "vm://0";
     private static final String QUEUE = "benchmark";
@@ -125,6 +130,35 @@ final class EmbeddedArtemis implements EmbeddedQueue {
                 session.close();
             }
         };
+    }
+
+    /** The broker remembers the last 20,000 keys by default. */
+    @Override
+    public KeyedSender keyedSender() throws Exception {
+        ClientSession session = blocking.createSessionFactory().createSession(true, true);
+        ClientProducer producer = session.createProducer(QUEUE);
+        return (key, body) -> producer.send(session.createMessage(true)
+                .writeBodyBufferBytes(body)
+                .putStringProperty(Message.HDR_DUPLICATE_DETECTION_ID, key));
+    }
+
+    @Override
+    public void startHandlers(int count, Consumer<byte[]> handler) throws Exception {
+        ServerLocator locator = ActiveMQClient.createServerLocator(URL)
+                // No flow control, as the manual advises for fast consumers.
+                .setConsumerWindowSize(-1)
+                // Acks are sent at once but not awaited, like those of a RaftQueue worker that prefetches.
+                // The manual's batches of acks would leave finished jobs unacknowledged until more arrive.
+                .setBlockOnAcknowledge(false)
+                .setAckBatchSize(0)
+                // The global pool is sized by the cores, and may have fewer threads than there are handlers.
+                .setUseGlobalPools(false)
+                .setThreadPoolMaxSize(4 * count);
+        for (int i = 0; i < count; i++) {
+            ClientSession session = locator.createSessionFactory().createSession(true, true);
+            session.createConsumer(QUEUE).setMessageHandler(message -> handle(message, handler));
+            session.start();
+        }
     }
 
     private static void handle(ClientMessage message, Consumer<byte[]> handler) {

@@ -24,11 +24,12 @@ final class EmbeddedLoad implements LoadJvm.Responder {
     /** The most sends in flight. */
     static final int WINDOW = 256;
 
-    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
+    static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private final EmbeddedQueue queue;
     private final List<Sender> blockingSenders = new ArrayList<>();
     private @Nullable Sender asyncSender;
+    private @Nullable JobLoad jobs;
 
     EmbeddedLoad(EmbeddedQueue queue) {
         this.queue = queue;
@@ -44,8 +45,15 @@ final class EmbeddedLoad implements LoadJvm.Responder {
             case "drain" -> drain(Worker.valueOf(words[1]), Integer.parseInt(words[2]));
             case "latency" -> latency(Long.parseLong(words[1]), Long.parseLong(words[2]));
             case "listen" -> listen();
-            default -> throw new IllegalArgumentException("unknown request: " + request);
+            default -> jobs().respondTo(request);
         };
+    }
+
+    private JobLoad jobs() throws Exception {
+        if (jobs == null) {
+            jobs = new JobLoad(queue);
+        }
+        return jobs;
     }
 
     private List<Sender> blockingSenders(int count) throws Exception {
@@ -100,7 +108,7 @@ final class EmbeddedLoad implements LoadJvm.Responder {
         })) {
             check(missing.await(TIMEOUT_NANOS, TimeUnit.NANOSECONDS), "a message is not delivered");
         }
-        awaitEmpty();
+        awaitEmpty(queue);
         return System.nanoTime() - start;
     }
 
@@ -124,7 +132,7 @@ final class EmbeddedLoad implements LoadJvm.Responder {
                 TimeUnit.NANOSECONDS.sleep(pauseNanos);
             }
         }
-        awaitEmpty();
+        awaitEmpty(queue);
         check(handled.availablePermits() == 0, "a message is repeated");
         latencies.remove(0); // includes the start of the worker
         Collections.sort(latencies);
@@ -142,7 +150,7 @@ final class EmbeddedLoad implements LoadJvm.Responder {
                 worker, body -> handler.accept(ByteBuffer.wrap(body).getLong()));
     }
 
-    private void awaitEmpty() {
+    static void awaitEmpty(JobQueue queue) throws Exception {
         for (long start = System.nanoTime(); !queue.isEmpty(); LockSupport.parkNanos(200_000)) {
             check(System.nanoTime() - start < TIMEOUT_NANOS, "a handled message remains in the queue");
         }
@@ -156,7 +164,7 @@ final class EmbeddedLoad implements LoadJvm.Responder {
         check(semaphore.tryAcquire(permits, TIMEOUT_NANOS, TimeUnit.NANOSECONDS), problem);
     }
 
-    private static void check(boolean condition, String problem) {
+    static void check(boolean condition, String problem) {
         if (!condition) {
             LoadJvm.halt(new AssertionError(problem));
         }

@@ -3,7 +3,7 @@ package io.raftqueue.server.benchmark;
 import java.util.function.Consumer;
 
 /** One durable queue of a compared system that runs in this JVM. */
-interface EmbeddedQueue {
+interface EmbeddedQueue extends JobQueue {
     /** For one thread at a time. */
     interface Sender {
         void send(byte[] body, Runnable onDisk) throws Exception;
@@ -31,7 +31,4 @@ interface EmbeddedQueue {
 
     /** Consumes the queue until the result is closed. */
     AutoCloseable consume(Worker worker, Consumer<byte[]> handler) throws Exception;
-
-    /** Whether every message is acknowledged. */
-    boolean isEmpty();
 }

@@ -2,25 +2,26 @@ package io.raftqueue.server.benchmark;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 
-/** A standalone node with its defaults, which include JMX. */
+/** A queue of a node with its defaults, which include JMX. */
 final class EmbeddedRaftQueue implements EmbeddedQueue {
     private final RaftQueue<byte[]> queue;
 
-    private EmbeddedRaftQueue(Path directory) {
-        queue = RaftQueue.builder(PayloadCodec.bytes())
-                .directory(directory)
-                .standalone()
-                .start();
+    EmbeddedRaftQueue(RaftQueue<byte[]> queue) {
+        this.queue = queue;
     }
 
-    /** The argument is the data directory. */
+    /** Runs a standalone node. The argument is the data directory. */
     public static void main(String[] arguments) throws Exception {
-        LoadJvm.serve(() -> new EmbeddedLoad(new EmbeddedRaftQueue(Path.of(arguments[0]))));
+        LoadJvm.serve(() -> new EmbeddedLoad(new EmbeddedRaftQueue(RaftQueue.builder(PayloadCodec.bytes())
+                .directory(Path.of(arguments[0]))
+                .standalone()
+                .start())));
     }
 
     @Override
@@ -45,6 +46,16 @@ final class EmbeddedRaftQueue implements EmbeddedQueue {
     public AutoCloseable consume(Worker worker, Consumer<byte[]> handler) {
         return (worker == Worker.PIPELINED ? queue.pipelined() : queue)
                 .subscribe(worker.handlers, delivery -> handler.accept(delivery.payload()));
+    }
+
+    @Override
+    public KeyedSender keyedSender() {
+        return (key, body) -> queue.send(body, SendOptions.none().key(key));
+    }
+
+    @Override
+    public void startHandlers(int count, Consumer<byte[]> handler) {
+        queue.subscribe(count, delivery -> handler.accept(delivery.payload()));
     }
 
     @Override

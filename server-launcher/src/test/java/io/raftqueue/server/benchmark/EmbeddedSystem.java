@@ -7,7 +7,6 @@ import io.raftqueue.server.benchmark.Workloads.Latency;
 import io.raftqueue.server.faults.FaultyDisk;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Runs workloads in the JVM of one embedded system, through its {@link EmbeddedLoad}. Each leaves the queue empty, and fails if
@@ -67,7 +66,7 @@ record EmbeddedSystem(String name, LoadJvm jvm, FaultyDisk disk, long fsyncNanos
 
     /** Takes twice as long as the other workloads, because a slow disk yields few samples. */
     Latency sendToHandler() throws IOException {
-        long[] nanos = ask("latency", 2 * NANOS, TimeUnit.MILLISECONDS.toNanos(1) + 5 * fsyncNanos);
+        long[] nanos = jvm.askForNumbers("latency", 2 * NANOS, TimeUnit.MILLISECONDS.toNanos(1) + 5 * fsyncNanos);
         return new Latency(nanos[0] / 1e3, nanos[1] / 1e3);
     }
 
@@ -85,17 +84,13 @@ record EmbeddedSystem(String name, LoadJvm jvm, FaultyDisk disk, long fsyncNanos
 
     private Work send(String request, long limit, long nanos) throws IOException {
         int before = disk.fsyncs();
-        long[] countAndNanos = ask(request, limit, nanos);
+        long[] countAndNanos = jvm.askForNumbers(request, limit, nanos);
         return new Work(countAndNanos[0], countAndNanos[1], disk.fsyncs() - before);
     }
 
     private Work drain(Worker worker, Work sent) throws IOException {
         int before = disk.fsyncs();
-        long nanos = ask("drain", worker, sent.messages())[0];
+        long nanos = jvm.askForNumbers("drain", worker, sent.messages())[0];
         return new Work(sent.messages(), nanos, disk.fsyncs() - before);
-    }
-
-    private long[] ask(Object... words) throws IOException {
-        return Stream.of(jvm.ask(words).split(" ")).mapToLong(Long::parseLong).toArray();
     }
 }

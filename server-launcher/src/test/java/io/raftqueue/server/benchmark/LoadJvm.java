@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * A JVM with 512 MB in which an embedded system and its load run together. It answers each line of stdin with a line of stdout.
- * The class path is that of the tests behind the shipped jar, and nothing is logged.
+ * The class path is that of the tests behind a {@code queue.jar}, and nothing is logged.
  */
 final class LoadJvm {
     /** The side that runs in the JVM. */
@@ -29,7 +29,7 @@ final class LoadJvm {
     private final Process process;
 
     /** @param options JVM options; the {@code benchmark.*} properties are passed on anyway */
-    LoadJvm(ProcessGroup group, String name, List<String> options, Class<?> main, String... arguments)
+    LoadJvm(ProcessGroup group, String name, Path jar, List<String> options, Class<?> main, String... arguments)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -37,7 +37,7 @@ final class LoadJvm {
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-Djdk.net.hosts.file=" + writeHosts(group.directory()),
                 "-cp",
-                System.getProperty("queue.jar") + File.pathSeparator + System.getProperty("java.class.path")));
+                jar + File.pathSeparator + System.getProperty("java.class.path")));
         System.getProperties().stringPropertyNames().stream()
                 .filter(property -> property.startsWith("benchmark."))
                 .forEach(property -> command.add("-D" + property + "=" + System.getProperty(property)));
@@ -47,6 +47,10 @@ final class LoadJvm {
         this.name = name;
         log = group.log(name);
         process = group.startPiped(name, command);
+    }
+
+    static Path shippedJar() {
+        return Path.of(System.getProperty("queue.jar"));
     }
 
     /** Replaces DNS, so that no system waits for it while it starts. */
@@ -67,6 +71,10 @@ final class LoadJvm {
             throw new IOException(name + " failed at \"" + request + "\":\n" + Files.readString(log));
         }
         return response;
+    }
+
+    long[] askForNumbers(Object... words) throws IOException {
+        return Stream.of(ask(words).split(" ")).mapToLong(Long::parseLong).toArray();
     }
 
     long pid() {
