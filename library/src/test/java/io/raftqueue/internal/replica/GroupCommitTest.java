@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand.Ack;
+import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.MessageBody;
 import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
@@ -22,9 +26,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Counts the sends that share an fsync of a slow disk. The session is real; the disk, the senders and time are simulated. */
+/** Counts the commands that share an fsync of a slow disk. The session is real; the disk, the callers and time are simulated. */
 @Tag("deterministic")
 class GroupCommitTest {
     private static final long MICRO = TimeUnit.MICROSECONDS.toNanos(1);
@@ -36,12 +41,14 @@ class GroupCommitTest {
 
     private static final class Node {
         final List<Integer> sendsPerFsync = new ArrayList<>();
+        final List<Integer> leasesPerFsync = new ArrayList<>();
         final List<Long> latencies = new ArrayList<>();
 
         private final PriorityQueue<Event> events =
                 new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
         private final List<Forward> unsynced = new ArrayList<>();
-        private final ReplicaCore core = new IsolatedCore().start(new Begin.Join("app1:3001"));
+        private final IsolatedCore member = new IsolatedCore();
+        private final ReplicaCore core = member.start(new Begin.Join("app1:3001"));
         private final ClientSession session;
         private long network = NETWORK;
         private boolean syncing;
@@ -50,6 +57,8 @@ class GroupCommitTest {
 
         /** @param reportedFsync 0 to hide the disk's speed from the session, which then holds no batch for it */
         Node(long reportedFsync) {
+            member.receiveFromLeader(
+                    core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
             session = new CoreSessionHost(core) {
                 @Override
                 public boolean canForward() {
@@ -84,12 +93,21 @@ class GroupCommitTest {
 
         void send(Runnable onResponse) {
             long since = now;
-            var result = new CompletableFuture<Result>();
-            var unused = result.thenRun(() -> {
+            submit(new Command.Send("q", new MessageBody(new byte[8], "text/plain", Map.of(), 0, null)), () -> {
                 latencies.add(now - since);
                 onResponse.run();
             });
-            var command = new Command.Send("q", new MessageBody(new byte[8], "text/plain", Map.of(), 0, null));
+        }
+
+        /** Acks and leases together, and again when the handlers have finished the response. */
+        void work(int messages, long handlingNanos) {
+            submit(new Ack("q", 1, List.of(new Delivery(1, 1))), () -> {});
+            submit(new Lease("q", messages, 0, 0, 7), () -> after(handlingNanos, () -> work(messages, handlingNanos)));
+        }
+
+        private void submit(Command command, Runnable onResponse) {
+            var result = new CompletableFuture<Result>();
+            var unused = result.thenRun(onResponse);
             var call = new Submission(command, result, late -> {}, now + 1_000 * FSYNC, now);
             assertThat(core.calls.admit(call)).isTrue();
             session.add(call);
@@ -121,14 +139,19 @@ class GroupCommitTest {
 
         private void fsync() {
             int sends = 0;
+            int leases = 0;
             for (Forward batch : unsynced) {
-                int commands = CommandCodec.decode(batch.batch()).commands().size();
-                List<Result> results = Collections.nCopies(commands, new Result.Sent(1, 1));
+                List<Command> commands = CommandCodec.decode(batch.batch()).commands();
+                List<Result> results = Collections.nCopies(commands.size(), new Result.Sent(1, 1));
                 after(FSYNC + network, () -> session.onApplied(batch.serial(), results));
-                sends += commands;
+                for (Command command : commands) {
+                    sends += command.bodies();
+                    leases += command instanceof Lease ? 1 : 0;
+                }
             }
             unsynced.clear();
             sendsPerFsync.add(sends);
+            leasesPerFsync.add(leases);
             syncing = true;
             after(FSYNC, () -> syncing = false);
         }
@@ -149,6 +172,39 @@ class GroupCommitTest {
         node.run(20 * FSYNC);
 
         assertThat(node.sendsPerFsync).hasSizeGreaterThanOrEqualTo(13).containsOnly(senders);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 2", "0, 5", "2, 1", "5, 1", "32, 1", "32, 5"})
+    void oneFsyncCarriesTheSendersAndTheWorkersThatDoNotPrefetch(int senders, int workers) {
+        var node = new Node(FSYNC);
+        node.startSenders(senders);
+        for (int i = 1; i <= workers; i++) {
+            node.after(i * FSYNC / 3, () -> node.work(16, FSYNC / 2));
+        }
+        node.run(30 * FSYNC);
+        node.sendsPerFsync.clear();
+        node.leasesPerFsync.clear();
+
+        node.run(20 * FSYNC);
+
+        assertThat(node.sendsPerFsync).hasSizeGreaterThanOrEqualTo(12).containsOnly(senders);
+        assertThat(node.leasesPerFsync).containsOnly(workers);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16, 5000", "16, 20000", "1000, 1500"})
+    void sendsAreRarelyHeldForASlowOrPrefetchingWorker(int messages, long handlingMicros) {
+        var holding = new Node(FSYNC);
+        var plain = new Node(0);
+
+        for (Node node : List.of(holding, plain)) {
+            node.work(messages, handlingMicros * MICRO);
+            withRandomArrivals(node, 300);
+        }
+
+        assertThat(holding.latency(50)).isLessThanOrEqualTo(plain.latency(50) + FSYNC / 10);
+        assertThat(holding.latency(95)).isLessThanOrEqualTo(plain.latency(95) + FSYNC / 10);
     }
 
     @Test

@@ -1,10 +1,15 @@
 package io.raftqueue.internal.node.worker;
 
+import java.util.concurrent.TimeUnit;
+
 /**
- * The part of {@link WorkerMachine} that decides when gathered acks are sent. It holds back those of groups for handlers
- * that are about to finish, so that the groups share one round trip instead of taking turns with two.
+ * The part of {@link WorkerMachine} that decides when gathered acks are sent. With groups or without prefetching, it holds
+ * them back for handlers that are about to finish, so that all share one round trip instead of taking turns with two.
  */
 final class AckPacing {
+    /** A backlog needs no ack to continue, so free handlers wait no longer for a slow one than sharing an fsync gains. */
+    private static final long MAX_BACKLOG_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     private final Prefetch prefetch;
     private final RequestSizing sizing;
     private final Settlements<?> settlements;
@@ -25,6 +30,8 @@ final class AckPacing {
     void onResponse(boolean full, long now) {
         if (!full && sizing.leasesBehindAcks()) {
             leaseHold.setNoLaterThan(now + prefetch.roundTripNanos() / 2);
+        } else if (full && prefetch.isDisabled() && prefetch.isNetworkBound()) {
+            leaseHold.setNoLaterThan(now + Math.min(MAX_BACKLOG_HOLD_NANOS, prefetch.roundTripNanos() / 2));
         }
     }
 

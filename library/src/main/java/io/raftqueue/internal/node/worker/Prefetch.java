@@ -127,6 +127,11 @@ final class Prefetch {
         return nanos > Math.max(2 * horizonNanos(), 4 * handlingNanos);
     }
 
+    /** Returns whether the worker's options or the queue's delivery limit rule prefetching out. */
+    boolean isDisabled() {
+        return isAutomatic() ? hasLowDeliveryLimit() : configured == 0;
+    }
+
     private boolean hasLowDeliveryLimit() {
         return Setting.isLowDeliveryLimit(maxDeliveries);
     }

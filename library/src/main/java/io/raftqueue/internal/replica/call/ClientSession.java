@@ -10,6 +10,7 @@ import io.raftqueue.internal.command.AckWithResults;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.log.MessageRange;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,11 @@ public final class ClientSession {
     /** Likewise for results with messages, each of whose callers may copy and encode megabytes of cached bodies. */
     private static final int COMPLETE_INLINE_FETCHES = 4;
 
+    /** A worker that leases more than this prefetches, and handles one response while the next is written. */
+    private static final int MAX_AWAITED_LEASE = 64;
+    /** One send at a time is usually a trickle, whose leases must not wait for the next. */
+    private static final int MIN_SENDERS = 2;
+
     /** A call that submits a command. */
     public static final class Submission extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
@@ -83,6 +90,9 @@ public final class ClientSession {
         private transient @Nullable Command command;
 
         private final boolean stores;
+
+        /** Whether this is the lease behind a worker's ack, which a quick worker repeats as soon as it is answered. */
+        private boolean refillsWorker;
 
         /** See {@link Command#endsBatch}. */
         private final boolean endsBatch;
@@ -192,12 +202,6 @@ public final class ClientSession {
             command = restricted;
             growth = itsGrowth;
         }
-
-        private Command takeCommand() {
-            Command taken = command();
-            command = null;
-            return taken;
-        }
     }
 
     private static final class Batch {
@@ -208,6 +212,8 @@ public final class ClientSession {
         final long heap;
         /** The commands with messages; 0 for a large batch, which gains little from sharing an fsync. */
         final int sends;
+        /** See {@link Submission#refillsWorker}. */
+        final int refills;
         /** When it was first sent to the current leader. */
         long sentAt;
 
@@ -217,13 +223,16 @@ public final class ClientSession {
             this.submissions = submissions;
             long sum = 0;
             int stores = 0;
+            int leases = 0;
             for (Submission call : submissions) {
                 sum += call.heap;
                 stores += call.stores ? 1 : 0;
+                leases += call.refillsWorker ? 1 : 0;
             }
             this.heap = sum;
             boolean large = message.batch().length > MAX_BATCH_BYTES / 2 || stores > MAX_BATCH_COMMANDS / 2;
             this.sends = large ? 0 : stores;
+            this.refills = leases;
         }
     }
 
@@ -235,7 +244,13 @@ public final class ClientSession {
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
     private final BatchLinger linger = new BatchLinger();
-    private final GroupCommitDelay groupCommit = new GroupCommitDelay();
+
+    // Each has its own backoff, so that a slow handler does not end the wait for senders, or the reverse.
+    private final GroupCommitDelay senders =
+            new GroupCommitDelay(MIN_SENDERS, () -> countInFlight(batch -> batch.sends));
+    private final GroupCommitDelay workers = new GroupCommitDelay(
+            1, () -> countInFlight(batch -> batch.refills + (batch.sends < MIN_SENDERS ? 0 : batch.sends)));
+
     /** The time of the last response or resend. */
     private long lastActivityAt;
 
@@ -279,9 +294,20 @@ public final class ClientSession {
         call.gate = gate;
         call.enqueue();
         if (call.stores) {
-            groupCommit.onSend(call.since);
+            senders.onCommand(call.since);
+        } else if (refillsWorker(call)) {
+            call.refillsWorker = true;
+            workers.onCommand(call.since);
         }
         waiting.add(call); // even if it has already failed: then it never starts
+    }
+
+    private boolean refillsWorker(Submission call) {
+        return !call.trailsSends
+                && call.command().unwrap() instanceof DeliveryCommand.Lease lease
+                && lease.max() <= MAX_AWAITED_LEASE
+                && !waiting.isEmpty()
+                && waiting.getLast().command().unwrap() instanceof DeliveryCommand.Ack;
     }
 
     /** Packs waiting commands into batches and sends them, as far as the window and {@link #lingerNanos} allow. */
@@ -297,13 +323,15 @@ public final class ClientSession {
             }
             batch.sentAt = now;
             linger.onSent(now);
-            groupCommit.onSent(sendsInFlight(), now);
+            senders.onSent(now);
+            workers.onSent(now);
             inFlight.add(batch);
             heap.add(batch.heap);
             host.forward(batch.message);
         }
-        if (!waiting.isEmpty() && groupCommit.nanos(sendsInFlight(), now) > 0) {
-            groupCommit.onHeld();
+        if (!waiting.isEmpty()) {
+            senders.onHeld(now);
+            workers.onHeld(now);
         }
     }
 
@@ -315,7 +343,7 @@ public final class ClientSession {
         if (waiting.isEmpty() || inFlight.size() == WINDOW || !canSend() || isHeld(waiting.element())) {
             return Long.MAX_VALUE;
         }
-        long delay = groupCommit.nanos(sendsInFlight(), now);
+        long delay = Math.max(senders.nanos(now), workers.nanos(now));
         return delay > 0 ? delay : linger.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
     }
 
@@ -325,9 +353,8 @@ public final class ClientSession {
         if (nanos == 0 || nanos == Long.MAX_VALUE) {
             return 1;
         }
-        return groupCommit.nanos(sendsInFlight(), now) > 0
-                ? groupCommit.awaitedCommands(sendsInFlight())
-                : linger.targetSize(inFlight.size(), commandsInFlight()) - waiting.size();
+        int awaited = Math.max(senders.awaitedCommands(now), workers.awaitedCommands(now));
+        return awaited > 0 ? awaited : linger.targetSize(inFlight.size(), commandsInFlight()) - waiting.size();
     }
 
     private boolean isHeld(Submission head) {
@@ -345,19 +372,15 @@ public final class ClientSession {
     }
 
     private int commandsInFlight() {
-        int commands = 0;
-        for (Batch batch : inFlight) {
-            commands += batch.submissions.size();
-        }
-        return commands;
+        return countInFlight(batch -> batch.submissions.size());
     }
 
-    private int sendsInFlight() {
-        int sends = 0;
+    private int countInFlight(ToIntFunction<Batch> commands) {
+        int count = 0;
         for (Batch batch : inFlight) {
-            sends += batch.sends;
+            count += commands.applyAsInt(batch);
         }
-        return sends;
+        return count;
     }
 
     private @Nullable Batch pack(long now) {
@@ -367,6 +390,7 @@ public final class ClientSession {
         }
         boolean full = inFlight.size() == WINDOW - 1;
         List<Submission> packed = new ArrayList<>();
+        List<Command> commands = new ArrayList<>();
         int bytes = 0;
         long copies = 0;
         String nodeState = null; // computed once, because many calls may be rejected here
@@ -387,6 +411,8 @@ public final class ClientSession {
                 call.reject(deadlineTooClose(call, now, nodeState));
             } else if (host.admit(call)) {
                 packed.add(call);
+                commands.add(call.command());
+                call.command = null;
                 bytes += call.size;
                 copies += call.growth.copies();
                 if (call.endsBatch) {
@@ -394,9 +420,7 @@ public final class ClientSession {
                 }
             }
         }
-        return packed.isEmpty()
-                ? null
-                : newBatch(packed.stream().map(Submission::takeCommand).toList(), packed);
+        return packed.isEmpty() ? null : newBatch(commands, packed);
     }
 
     private OverloadedException deadlineTooClose(OpenCall<?> call, long now, String nodeState) {
@@ -549,7 +573,8 @@ public final class ClientSession {
                 lastCompletedSentAt = batch.sentAt;
                 long respondedAt = host.nanoTime();
                 host.recordCommit(batch.submissions.get(0).since, respondedAt);
-                groupCommit.onResponse(batch.sends, host.fsyncNanos(), respondedAt);
+                senders.onResponse(batch.sends, host.fsyncNanos(), respondedAt);
+                workers.onResponse(batch.refills, host.fsyncNanos(), respondedAt);
                 Executor executor = isCheapToComplete(results) ? Runnable::run : completions;
                 executor.execute(() -> complete(batch.submissions, results));
             }

@@ -59,8 +59,8 @@ public final class TrailingLeases {
     /** Passes the leases to the session, in their order. */
     public void release() {
         for (Submission call = held.poll(); call != null; call = held.poll()) {
-            call.trailsSends = false;
             session.accept(call);
+            call.trailsSends = false;
         }
     }
 }

@@ -58,6 +58,24 @@ class PrefetchTest {
         assertThat(worker.leaseRequests + worker.ackCommands).isLessThan(500);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, -1", "10, 0"})
+    void quickHandlersThatDoNotPrefetchShareOneAckAndOneLease(int maxDeliveries, int prefetch) {
+        queue.maxDeliveries = maxDeliveries;
+        queue.send(5_000, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(16).prefetch(prefetch), 2, QUICK);
+        worker.handlingNanos = message -> message.id() % 16 * QUICK.toNanos();
+
+        queue.runUntil(() -> queue.acked >= 1_000);
+        int commandsBefore = worker.leaseRequests + worker.ackCommands;
+        long ackedBefore = queue.acked;
+
+        queue.runUntil(() -> queue.acked >= ackedBefore + 100 * 16);
+
+        assertThat(worker.leaseRequests + worker.ackCommands - commandsBefore).isEqualTo(2 * 100);
+        assertThat(worker.maxUnstarted).isLessThanOrEqualTo(16);
+    }
+
     @Test
     void acksOfATrickleShareCommands() {
         SimulatedWorker worker = worker(WorkerOptions.of(64), 0, QUICK);
