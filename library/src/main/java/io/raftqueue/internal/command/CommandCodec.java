@@ -388,7 +388,7 @@ public final class CommandCodec {
          */
         List<MessageBody> next(int messages, WireReader in, ObjIntConsumer<MessageBody> visitor) {
             int first = next;
-            List<MessageBody> decoded = new ArrayList<>();
+            List<MessageBody> decoded = new ArrayList<>(1);
             for (int i = 0; i < messages; i++) {
                 MessageBody message = next(in);
                 visitor.accept(message, i);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message as it is sent and stored, with value equality. The payload is not copied and must not be modified.
  *
- * <p>A large message that was decoded from a batch is a view of the batch's bytes, because applying or re-encoding it
+ * <p>A message that was decoded from a batch is a view of the batch's bytes, because applying or re-encoding it
  * needs no copy. Use {@link #size} for its length, and do not retain it.
  */
 public final class MessageBody {

@@ -34,9 +34,6 @@ public final class MessageCodec {
     /** The minimum size of an encoded message. */
     static final int MIN_SIZE = 3;
 
-    /** Smaller payloads are copied out of a batch: that is cheap, and they do not keep the batch in memory. */
-    private static final int MIN_VIEW_BYTES = 4 << 10;
-
     private MessageCodec() {}
 
     public static byte[] encode(MessageBody message) {
@@ -47,7 +44,7 @@ public final class MessageCodec {
 
     /** Reads all of {@code bytes}, or throws {@link MalformedBytesException}. */
     public static MessageBody decode(byte[] bytes) {
-        return read(new WireReader("message", bytes), Integer.MAX_VALUE);
+        return read(new WireReader("message", bytes), true);
     }
 
     public static int encodedSize(MessageBody message) {
@@ -94,12 +91,12 @@ public final class MessageCodec {
         return in.getByte() == VERSION;
     }
 
-    /** Reads to the reader's limit. A large message is a view of the reader's bytes. */
+    /** Reads to the reader's limit. The message is a view of the reader's bytes. */
     static MessageBody read(WireReader in) {
-        return read(in, MIN_VIEW_BYTES);
+        return read(in, false);
     }
 
-    private static MessageBody read(WireReader in, int minViewBytes) {
+    private static MessageBody read(WireReader in, boolean copies) {
         int form = in.getByte();
         if ((form & ~(HEADERS | KEY)) != VERSION) {
             throw in.malformed("message format " + form + " is not supported by this release");
@@ -108,10 +105,10 @@ public final class MessageCodec {
         long sentAt = in.getSigned();
         Map<String, String> headers = (form & HEADERS) == 0 ? Map.of() : headers(in);
         String key = (form & KEY) == 0 ? null : in.getString(in.remaining(), "key");
-        int size = in.remaining();
-        if (size < minViewBytes) {
+        if (copies) {
             return new MessageBody(in.getRest(), contentType, headers, sentAt, key);
         }
+        int size = in.remaining();
         in.skip(size);
         return new MessageBody(in.backing(), in.position() - size, size, contentType, headers, sentAt, key);
     }

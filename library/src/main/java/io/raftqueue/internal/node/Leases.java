@@ -232,8 +232,9 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Wraps the messages that one caller leased. */
     Deliveries<T> deliveries(List<FetchedMessage> fetched) {
-        return new Batch(
-                fetched.stream().map(item -> new LeasedMessage<>(this, item)).toList());
+        List<LeasedMessage<T>> leased = new ArrayList<>(fetched.size());
+        fetched.forEach(item -> leased.add(new LeasedMessage<>(this, item)));
+        return new Batch(leased);
     }
 
     /** Settles deliveries of the queue with this uid, and returns the positions of the stale ones. */

@@ -11,9 +11,11 @@ final class SendResults {
 
     static List<Long> ids(ReplicatedNode node, String queue, Result result) {
         if (result instanceof Result.Sent sent) {
-            return LongStream.range(sent.firstId(), sent.firstId() + sent.count())
-                    .boxed()
-                    .toList();
+            return sent.count() == 1
+                    ? List.of(sent.firstId())
+                    : LongStream.range(sent.firstId(), sent.firstId() + sent.count())
+                            .boxed()
+                            .toList();
         } else if (result instanceof Result.SentEach sent) {
             return sent.ids();
         } else if (result instanceof Result.SentWithStatus sent) {

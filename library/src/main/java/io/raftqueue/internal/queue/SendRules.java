@@ -194,7 +194,9 @@ final class SendRules {
     }
 
     private static List<Long> ids(List<SendOutcome> outcomes) {
-        return outcomes.stream().map(SendOutcome::id).toList();
+        return outcomes.size() == 1
+                ? List.of(outcomes.get(0).id())
+                : outcomes.stream().map(SendOutcome::id).toList();
     }
 
     /** Atomically sends messages to several queues. */

@@ -100,7 +100,12 @@ final class Settlements<M extends HeldMessage> {
     }
 
     boolean isAnyAckUrgent() {
-        return gatheredAcks.stream().anyMatch(HeldMessage::isAckUrgent);
+        for (int i = 0; i < gatheredAcks.size(); i++) {
+            if (gatheredAcks.get(i).isAckUrgent()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Submits the gathered acks. */

@@ -377,8 +377,8 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     @Override
     public CompletableFuture<byte[]> append(byte[] batch) {
         // The batch's sender, epoch and serial are ignored: the state would reject them, or mistake them for this
-        // node's.
-        List<Command> commands = CommandCodec.decode(batch).commands();
+        // node's. The messages are views of the array, which the application may reuse.
+        List<Command> commands = CommandCodec.decode(batch.clone()).commands();
         RuntimeException rejection = HandleBatch.rejection(commands, options);
         if (rejection != null) {
             return CompletableFuture.failedFuture(rejection);
