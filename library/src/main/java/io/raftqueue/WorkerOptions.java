@@ -133,8 +133,8 @@ public record WorkerOptions(
      * that are not started soon.
      *
      * <p>Nothing is prefetched from a queue with a {@link QueueSettings#rateLimit()} or {@link QueueSettings#maxLeased()}.
-     * A fixed number has none of the other safeguards, apart from the limit on memory.
-     * A prefetched message is leased:
+     * A fixed number has none of the other safeguards, apart from the limit on memory. While all handlers are busy, it
+     * applies only to messages that wait in the queue, so that new ones go to free handlers first. A prefetched message is leased:
      * other workers cannot receive it, it overtakes a message that failed, and a crash counts as a failed delivery.
      *
      * @param messages 0 to 10,000, or {@link #AUTO_PREFETCH}

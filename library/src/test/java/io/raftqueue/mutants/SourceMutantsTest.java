@@ -43,7 +43,7 @@ class SourceMutantsTest {
                 "node.PutBackTest#noMoreIsTakenThanThereIsMemoryFor",
                 change(
                         "node/fetch/FetchCommands",
-                        "long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, large && mode.forWorker(), callers);",
+                        "long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, held, ownBytes, callers);",
                         "long bytes = maxBytes;")),
         UNCLAIMED_MESSAGES_ARE_LOST(
                 "node.PutBackTest#cancelledTakeRestoresThePosition",

@@ -3,7 +3,6 @@ package io.raftqueue.internal.backend;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.DeliveryCommand;
 import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.SendingCommand;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -68,7 +67,6 @@ public final class EarlyLeases<C extends OpenCall<?>> {
     }
 
     private final QueueBackend backend;
-    private final BooleanSupplier hasOtherMembers;
     private final BooleanSupplier refusesSends;
     private final Function<C, Command> commandOf;
     private final Inbox<C> inbox;
@@ -81,13 +79,8 @@ public final class EarlyLeases<C extends OpenCall<?>> {
 
     /** @param refusesSends whether disks are nearly full, so that a lease would use their space for nothing */
     public EarlyLeases(
-            QueueBackend backend,
-            BooleanSupplier hasOtherMembers,
-            BooleanSupplier refusesSends,
-            Function<C, Command> commandOf,
-            Inbox<C> inbox) {
+            QueueBackend backend, BooleanSupplier refusesSends, Function<C, Command> commandOf, Inbox<C> inbox) {
         this.backend = backend;
-        this.hasOtherMembers = hasOtherMembers;
         this.refusesSends = refusesSends;
         this.commandOf = commandOf;
         this.inbox = inbox;
@@ -128,7 +121,6 @@ public final class EarlyLeases<C extends OpenCall<?>> {
 
     private void onCollected(C call, Group<C> group) {
         Command command = commandOf.apply(call).unwrap();
-        countRemovals(call, command);
         Incoming incoming = group.incoming.get(command.queue());
         if (incoming == null) {
             return;
@@ -136,7 +128,7 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         // The lease of a client stands between two no-ops of its session.
         call.trailsSends = command instanceof DeliveryCommand.Lease || command instanceof DeliveryCommand.PassTime;
         if (command instanceof DeliveryCommand.Lease lease) {
-            EarlyLeaseTurns ofQueue = turnsOf(incoming.stats());
+            EarlyLeaseTurns ofQueue = turnsOf(incoming.queue());
             ofQueue.onEarlyLease(call, lease, incoming);
             var unused = call.caller.whenComplete((result, failure) -> ofQueue.onLeaseDone(call));
         }
@@ -146,7 +138,6 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         Incoming.Collector collector = null;
         for (int i = 0; i < calls.size(); i++) {
             Command command = commandOf.apply(calls.get(i)).unwrap();
-            countRemovals(calls.get(i), command);
             // A send that waits for an upgrade would be rejected for blocking the lease behind it.
             if (Incoming.isSend(command) && mayFeedWaiter(command) && command.level() <= backend.formatLevel()) {
                 collector = collector == null ? new Incoming.Collector(this::statsOf, this::hasWaiter) : collector;
@@ -174,45 +165,18 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         return false;
     }
 
-    private void countRemovals(C call, Command command) {
-        int messages = maxRemovals(command);
-        String queue = command.queue();
-        EarlyLeaseTurns ofQueue = messages > 0 && hasOtherMembers.getAsBoolean() ? turns.get(queue) : null;
-        if (ofQueue != null) {
-            ofQueue.onRemovalSubmitted(messages);
-            var unused = call.caller.whenComplete((result, failure) -> ofQueue.onRemovalDone(messages, statsOf(queue)));
-        }
-    }
-
-    private static int maxRemovals(Command command) {
-        if (command instanceof DeliveryCommand.SettleCommand settle && acknowledges(settle)) {
-            return settle.deliveries().size();
-        }
-        return command instanceof Command.Take take ? take.max() : 0;
-    }
-
     /** The first send creates its queue, so a queue that does not exist counts as empty. */
     private ReplicatedQueueStats statsOf(String queue) {
         ReplicatedQueueStats stats = backend.queueStats(queue);
         return stats == null ? ReplicatedQueueStats.ofNewQueue(queue) : stats;
     }
 
-    private static boolean acknowledges(DeliveryCommand.SettleCommand command) {
-        return command instanceof DeliveryCommand.SettleAnyDelivery any
-                ? any.leaseMillis() == DeliveryCommand.SettleAnyDelivery.ACK
-                : command instanceof DeliveryCommand.Ack
-                        || command instanceof DeliveryCommand.AckLeased
-                        || command instanceof SendingCommand.AckAndSend;
-    }
-
     private Map<Waiters, List<Incoming>> assign(Collection<Incoming> incoming, Future<?> send) {
-        boolean shares = hasOtherMembers.getAsBoolean();
         Map<Waiters, List<Incoming>> byKind = new LinkedHashMap<>(4);
         for (Incoming sent : incoming) {
-            EarlyLeaseTurns ofQueue = turnsOf(sent.stats());
+            EarlyLeaseTurns ofQueue = turnsOf(sent.queue());
             Incoming each = ofQueue.onSend(sent, send);
-            boolean needsLease = !(shares && ofQueue.leavesOpen(each.stats(), send)) && !ofQueue.tryJoinLastLease(each);
-            Waiters next = needsLease ? ofQueue.next(kinds, each.queue()) : null;
+            Waiters next = ofQueue.tryJoinLastLease(each) ? null : ofQueue.next(kinds, each.queue());
             if (next != null) {
                 byKind.computeIfAbsent(next, none -> new ArrayList<>(1)).add(each);
             }
@@ -220,17 +184,11 @@ public final class EarlyLeases<C extends OpenCall<?>> {
         return byKind;
     }
 
-    private EarlyLeaseTurns turnsOf(ReplicatedQueueStats stats) {
-        EarlyLeaseTurns known = turns.get(stats.name());
-        if (known != null) {
-            return known;
-        }
+    private EarlyLeaseTurns turnsOf(String queue) {
         if (turns.size() >= sweepAt) {
-            turns.keySet().removeIf(queue -> backend.queueStats(queue) == null);
+            turns.keySet().removeIf(name -> backend.queueStats(name) == null);
             sweepAt = Math.max(MIN_SWEEP_SIZE, 2 * turns.size());
         }
-        var created = new EarlyLeaseTurns(stats);
-        turns.put(stats.name(), created);
-        return created;
+        return turns.computeIfAbsent(queue, name -> new EarlyLeaseTurns());
     }
 }

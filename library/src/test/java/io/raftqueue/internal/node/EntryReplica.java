@@ -16,12 +16,10 @@ import java.util.function.Consumer;
 /** A replica without threads that forms log entries as a member does, with the leases that follow sends. */
 public abstract class EntryReplica extends InMemoryReplica {
     private final EarlyLeases<Submission> earlyLeases =
-            new EarlyLeases<>(this, () -> this.hasOtherMembers, () -> false, Submission::command, this::enqueue);
+            new EarlyLeases<>(this, () -> false, Submission::command, this::enqueue);
     private final List<Submission> inbox = new ArrayList<>();
     private final TrailingLeases trailingLeases = new TrailingLeases(inbox::add, this::formatLevel);
     private boolean lingering;
-
-    public boolean hasOtherMembers;
 
     protected EntryReplica(NodeOptions options, Clock clock) {
         super(options, clock);

@@ -92,7 +92,9 @@ final class FetchCommands {
                 ? MAX_BYTES
                 : Math.min(MAX_BYTES, availableBytes + margin(requested));
         long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
-        long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, large && mode.forWorker(), callers);
+        boolean held = large && mode.forWorker();
+        long ownBytes = held ? consumers.unsettled.bytesOf(queue) + callers.fetchingBytes() : 0;
+        long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, held, ownBytes, callers);
         if (bytes == 0) {
             return false;
         }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * before each fetch, so slow callers cause backpressure and the messages stay in their queue.
  *
  * <p>The {@link UnsettledMessages} of workers count too, but only against a worker's fetch of large messages. So neither small
- * messages nor a handler's own {@code poll} wait for a handler.
+ * messages nor a handler's own {@code poll} wait for a handler. Such a fetch also leaves as much free as its queue already
+ * holds, up to a quarter of the limit. Otherwise long jobs would stop the other queues, including those whose jobs they await.
  */
 public final class FetchedBytes {
     /** A message is large from this payload size on. */
@@ -53,11 +54,13 @@ public final class FetchedBytes {
      * nothing is in use, {@code min} is always granted.
      *
      * @param large whether a worker expects large messages from the fetch
+     * @param ownBytes if so, the bytes that its queue holds or is fetching; otherwise 0
      * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
-    synchronized long reserve(long min, long max, boolean large, WaitingCallers callers) {
-        if (!fits(min, large)) {
-            var denied = new Denied(callers, min, large, ++denials);
+    synchronized long reserve(long min, long max, boolean large, long ownBytes, WaitingCallers callers) {
+        long forOthers = Math.min(ownBytes, limit / 4);
+        if (!fits(min + forOthers, large)) {
+            var denied = new Denied(callers, min + forOthers, large, ++denials);
             Denied earlier = waiters.put(callers, denied);
             if (earlier != null) {
                 smallestFirst.remove(earlier);
@@ -65,7 +68,7 @@ public final class FetchedBytes {
             smallestFirst.add(denied);
             return 0;
         }
-        long reserved = Math.min(max, Math.max(min, free(large) / 2));
+        long reserved = Math.min(max, Math.max(min, (free(large) - forOthers) / 2));
         used += reserved;
         heap.add(reserved);
         return reserved;

@@ -110,6 +110,10 @@ final class Fetches {
         waiting += fetch.waits ? 1 : 0;
     }
 
+    long bytes() {
+        return inFlight.stream().mapToLong(fetch -> fetch.bytes).sum();
+    }
+
     int size() {
         return inFlight.size();
     }

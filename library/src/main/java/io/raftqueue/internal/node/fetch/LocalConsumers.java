@@ -92,7 +92,7 @@ public final class LocalConsumers implements Waiters {
         this.clock = backend.clock();
         this.maxMessageBytes = maxMessageBytes;
         this.memory = memory;
-        this.unsettled = new UnsettledMessages(memory, timer);
+        this.unsettled = new UnsettledMessages(memory, timer, this::wake);
         this.returns = new Returns(backend, timer, lifecycle);
         backend.onArrival(this::wake);
         backend.offerEarlyLeases(this);

@@ -154,6 +154,17 @@ final class MessagesInTransit {
         }
     }
 
+    /** Returns the size of the large messages that are being handed over. */
+    long largeBytes() {
+        synchronized (callers) {
+            return offered.values().stream()
+                    .flatMap(List::stream)
+                    .filter(FetchedMessage::isLarge)
+                    .mapToLong(FetchedMessage::size)
+                    .sum();
+        }
+    }
+
     boolean isEmpty() {
         synchronized (callers) {
             return offered.isEmpty() && returning == 0 && recalled.isEmpty();

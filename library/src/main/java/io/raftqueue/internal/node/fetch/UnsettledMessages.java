@@ -6,10 +6,12 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,10 +43,18 @@ public final class UnsettledMessages {
     private final FetchedBytes memory;
     private final ScheduledExecutorService timer;
     private final Map<FetchedMessage, Hold> holds = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final Map<String, Long> bytesByQueue = new ConcurrentHashMap<>();
+    private final Consumer<String> wake;
 
-    UnsettledMessages(FetchedBytes memory, ScheduledExecutorService timer) {
+    /** @param wake resumes the callers of a queue, which need less free memory once it holds less */
+    UnsettledMessages(FetchedBytes memory, ScheduledExecutorService timer, Consumer<String> wake) {
         this.memory = memory;
         this.timer = timer;
+        this.wake = wake;
+    }
+
+    long bytesOf(String queue) {
+        return bytesByQueue.getOrDefault(queue, 0L);
     }
 
     /** Counts the large ones among the leased messages that a worker has received. */
@@ -54,6 +64,7 @@ public final class UnsettledMessages {
             if (message.isLarge()) {
                 var hold = new Hold(message);
                 holds.put(message, hold);
+                bytesByQueue.merge(message.queue(), (long) message.size(), Long::sum);
                 memory.hold(message.size());
                 scheduleCheck(hold);
             }
@@ -99,7 +110,10 @@ public final class UnsettledMessages {
         Hold hold = message.isLarge() ? holds.remove(message) : null;
         if (hold != null) {
             hold.cancelCheck();
+            bytesByQueue.computeIfPresent(
+                    message.queue(), (queue, bytes) -> bytes > message.size() ? bytes - message.size() : null);
             memory.releaseHeld(message.size());
+            wake.accept(message.queue());
         }
     }
 }

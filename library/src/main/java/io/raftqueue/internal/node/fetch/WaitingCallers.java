@@ -787,6 +787,11 @@ final class WaitingCallers {
         return !mode.leases() && !fetches.isEmpty();
     }
 
+    /** Returns the bytes that may soon count as {@link UnsettledMessages}. */
+    synchronized long fetchingBytes() {
+        return fetches.bytes() + inTransit.largeBytes();
+    }
+
     String queue() {
         return queue;
     }

@@ -181,7 +181,10 @@ final class HandlingWorker<T> implements Worker {
     }
 
     private void report(VoidEvent<T> event) {
+        // Only a fixed prefetch needs to know: an automatic one requests only what the handlers will start soon.
+        boolean ready = options.prefetch() <= 0 || queue.hasReadyMessages();
         boolean unused = ask((machine, now) -> {
+            machine.onQueueState(ready);
             event.apply(machine, now);
             return true;
         });

@@ -88,6 +88,9 @@ final class WorkerMachine<M extends HeldMessage> {
 
     private boolean pausesWhenIdle;
 
+    /** See {@link #onQueueState}. */
+    private boolean queueIsEmpty;
+
     /** The last request that was made while the worker held nothing. If it gets no message, the worker is idle. */
     private @Nullable LeaseRequest idleCheck;
 
@@ -291,6 +294,14 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     // Events from the queue
+
+    /**
+     * Says, before an event, whether the queue has ready messages. Without them, the worker requests nothing while all handlers
+     * are busy. The request would wait, and take the next message from a free handler elsewhere.
+     */
+    void onQueueState(boolean hasReadyMessages) {
+        queueIsEmpty = !hasReadyMessages;
+    }
 
     /**
      * @param maxDeliveries the queue's delivery limit, or -1 if it is unknown
@@ -716,8 +727,8 @@ final class WorkerMachine<M extends HeldMessage> {
             return;
         }
         tenants.limitPrefetch(concurrency, now);
-        int window = prefetch.window(concurrency, buffer, now);
         int slots = concurrency - tasks.running().size() - buffer.size();
+        int window = slots <= 0 && queueIsEmpty ? 0 : prefetch.window(concurrency, buffer, now);
         int forSlots =
                 slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0) - requests.messages();
         // A slot is free once its handler returns, so leasing overlaps with settling, but only up to a limit.

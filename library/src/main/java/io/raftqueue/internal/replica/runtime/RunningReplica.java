@@ -32,7 +32,6 @@ import io.raftqueue.internal.command.StoredOutcome;
 import io.raftqueue.internal.command.StoredState;
 import io.raftqueue.internal.command.SubscriberReport;
 import io.raftqueue.internal.command.TenantStats;
-import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.raft.HostNode;
 import io.raftqueue.internal.lifecycle.Lifecycle;
@@ -101,7 +100,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     private final Clock clock;
     private final EarlyLeases<Submission> earlyLeases =
-            new EarlyLeases<>(this, this::hasOtherMembers, this::refusesSends, Submission::command, this::enqueue);
+            new EarlyLeases<>(this, this::refusesSends, Submission::command, this::enqueue);
     private final JoinedAcks<Submission> joinedAcks = new JoinedAcks<>(earlyLeases::submit);
     private final HeapBudget heap;
     private final Supervisor supervisor;
@@ -312,11 +311,6 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
 
     private boolean refusesSends() {
         return published.view().disks().storageFull();
-    }
-
-    private boolean hasOtherMembers() {
-        Configuration configuration = published.view().cluster().configuration();
-        return configuration != null && configuration.members().size() > 1;
     }
 
     @Override

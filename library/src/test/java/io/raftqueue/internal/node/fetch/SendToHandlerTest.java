@@ -7,7 +7,6 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.command.Command;
 import io.raftqueue.internal.command.CommandBatch;
 import io.raftqueue.internal.command.CommandCodec;
-import io.raftqueue.internal.command.DeliveryCommand.Ack;
 import io.raftqueue.internal.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.command.MessageBody;
@@ -323,55 +322,6 @@ class SendToHandlerTest {
 
         assertThat(callers).filteredOn(CompletableFuture::isDone).hasSize(3);
         assertThat(clients).filteredOn(CompletableFuture::isDone).hasSize(3);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"false,false,0,0", "true,false,1,4", "true,true,170,200"})
-    void workersOfOtherMembersGetTheirShare(boolean otherMembers, boolean otherWorkers, int min, int max) {
-        log.hasOtherMembers = otherMembers;
-        int open = 0;
-        var caller = lease("orders");
-
-        for (int i = 0; i < 600; i++) {
-            submit(SEND);
-            boolean isOpen = uncommittedLeases().isEmpty();
-            open += isOpen ? 1 : 0;
-            log.commit();
-            if (isOpen && otherWorkers) {
-                var leased = (Result.Leased) log.applyForOtherMember(new Lease("orders", 1, 0, 0, 7));
-                log.applyForOtherMember(new Ack("orders", leased.queueUid(), List.of(deliveryOf(leased))));
-                log.commit();
-            } else {
-                commitsUntil(caller);
-                FetchedMessage message = caller.join().get(0);
-                submit(new Ack(
-                        "orders",
-                        message.queueUid(),
-                        List.of(new Delivery(message.id(), message.lease().entry()))));
-                log.commit();
-                caller = lease("orders");
-            }
-        }
-
-        assertThat(log.queueStats("orders").deliveries().acked()).isEqualTo(600);
-        assertThat(open).isBetween(min, max);
-    }
-
-    /** Otherwise the lease behind the next send would get the message before another member has seen it. */
-    @Test
-    void noLeaseIsEarlyUntilTheSendForAllMembersIsApplied() {
-        log.hasOtherMembers = true;
-        do {
-            while (!uncommitted.isEmpty()) {
-                log.commit();
-            }
-            lease("orders");
-            submit(SEND);
-        } while (!uncommittedLeases().isEmpty() && log.queueStats("orders").nextId() < 1_000);
-
-        submit(SEND);
-
-        assertThat(uncommittedLeases()).isEmpty();
     }
 
     private int commitsUntil(CompletableFuture<?> waiter) {

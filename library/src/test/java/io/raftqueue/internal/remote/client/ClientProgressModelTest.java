@@ -199,6 +199,25 @@ class ClientProgressModelTest {
         assertThat(heldBytes).isBetween(4L * LARGE, MEMORY + LARGE / 2);
     }
 
+    @Test
+    void largeJobsLeaveMemoryToAnotherQueue() {
+        world = new DemandSimulation(1, 1, 256 << 20);
+        world.balancer = () -> 0;
+        connect(new SimulatedProxy(world, false));
+        IntStream.range(0, 10).forEach(i -> listeners.add(new Listener("jobs", true)));
+        listeners.forEach(Listener::send);
+        listeners.forEach(Listener::lease);
+        world.run(400);
+        assertThat(heldBytes).isGreaterThan(MEMORY / 2);
+
+        var other = new Listener("subjobs", true);
+        other.send();
+        other.lease();
+        world.run(400);
+
+        assertThat(other.deliveryCounts).as("before the first job ends").hasSize(1);
+    }
+
     private void connect(SimulatedProxy proxy) {
         client = new SimulatedClientBackend(world, proxy);
         consumers = new LocalConsumers(

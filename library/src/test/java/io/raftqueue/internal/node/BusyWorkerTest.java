@@ -1,0 +1,119 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.RaftQueue;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.internal.time.ManualClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A worker whose handlers are in long jobs keeps no message from the free handlers of other workers. */
+@Timeout(60)
+class BusyWorkerTest {
+    private static final int LARGE = 100_000;
+
+    private final ManualClock clock = new ManualClock();
+    private final CountDownLatch mayReturn = new CountDownLatch(1);
+    private final AtomicInteger started = new AtomicInteger();
+    private SingleNodeFixture fixture;
+
+    @AfterEach
+    void close() {
+        mayReturn.countDown();
+        var closed = CompletableFuture.runAsync(fixture::close);
+        advanceUntil(closed::isDone);
+        closed.join();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MEMBER", "CLIENT"})
+    void newMessagesGoToAFreeHandler(AccessMode mode) {
+        RaftQueue<byte[]> jobs = queueWithBusyWorker(mode);
+        var handled = new AtomicInteger();
+        jobs.subscribe(WorkerOptions.of(1).prefetch(50), job -> handled.incrementAndGet());
+
+        for (int i = 0; i < 10; i++) {
+            jobs.send(new byte[1]);
+        }
+
+        await().untilAsserted(() -> assertThat(handled).hasValue(10));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MEMBER", "CLIENT"})
+    void messagesThatNobodyTakesAreStillPrefetched(AccessMode mode) {
+        queueWithBusyWorker(mode);
+
+        fixture.node.queue("jobs", PayloadCodec.bytes()).sendAll(List.of(new byte[1], new byte[1]));
+
+        advanceUntil(() -> fixture.replica.queueStats("jobs").deliveries().leased() == 3);
+    }
+
+    /** Each queue has enough messages and handlers to fill the memory, as with jobs that await their subjobs. */
+    @ParameterizedTest
+    @CsvSource({"1", "20"})
+    void largeJobsLeaveMemoryToOtherQueues(int workers) {
+        fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 16 << 20, 10 * LARGE);
+        for (String name : List.of("jobs", "subjobs")) {
+            for (int i = 0; i < 20; i++) {
+                queue(name).send(new byte[9 * LARGE]);
+            }
+            for (int i = 0; i < workers; i++) {
+                startLongJobs(queue(name), WorkerOptions.of(20 / workers));
+            }
+            await().until(() -> started.get() >= 12);
+        }
+        await().until(() -> fixture.replica.queueStats("subjobs").deliveries().leased() > 0);
+
+        var handled = new AtomicInteger();
+        for (int i = 0; i < 3; i++) {
+            queue("steps").send(new byte[9 * LARGE]);
+        }
+        queue("steps").subscribe(1, step -> {
+            step.ack();
+            handled.incrementAndGet();
+        });
+
+        await().untilAsserted(() -> assertThat(handled).hasValue(3));
+        assertThat(started.get() * 9 * LARGE).isLessThan(16 << 20);
+    }
+
+    private RaftQueue<byte[]> queueWithBusyWorker(AccessMode mode) {
+        fixture = new SingleNodeFixture(mode, clock, 1 << 20, LARGE);
+        RaftQueue<byte[]> jobs = queue("jobs");
+        jobs.send(new byte[1]);
+        startLongJobs(jobs, WorkerOptions.of(1).prefetch(50));
+        await().until(() -> started.get() == 1);
+        return jobs;
+    }
+
+    private void startLongJobs(RaftQueue<byte[]> queue, WorkerOptions options) {
+        queue.subscribe(options, job -> {
+            started.incrementAndGet();
+            mayReturn.await();
+        });
+    }
+
+    private RaftQueue<byte[]> queue(String name) {
+        return fixture.queue(name, PayloadCodec.bytes());
+    }
+
+    private void advanceUntil(Callable<Boolean> condition) {
+        await().until(() -> {
+            clock.advance(Duration.ofMillis(100));
+            return condition.call();
+        });
+    }
+}
