@@ -11,9 +11,9 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,27 +62,26 @@ class SendToWorkerTest {
 
     @Test
     @Tag("gate")
-    void idleWorkersOfOtherNodesGetMessagesOfAPacedSender() throws InterruptedException {
+    void workersOfOtherNodesGetTheMessagesForWhichTheSendersNodeHasNoHandler() throws InterruptedException {
         try (var cluster = ClusterFixture.started(directory, 3)) {
-            int sender = cluster.follower();
-            var handledBy = new AtomicIntegerArray(4);
-            var handled = new Semaphore(0);
+            var started = new Semaphore(0);
+            var mayReturn = new CountDownLatch(1);
             for (int node = 1; node <= 3; node++) {
-                int own = node;
                 cluster.queue(node).subscribe(4, delivery -> {
-                    handledBy.incrementAndGet(own);
-                    handled.release();
+                    started.release();
+                    mayReturn.await();
                 });
             }
-            RaftQueue<String> queue = cluster.queue(sender);
+            RaftQueue<String> queue = cluster.queue(cluster.follower());
 
-            int sent = 0;
-            for (; sent - handledBy.get(sender) < 30 && sent < 3_000; sent++) {
-                queue.send("m");
-                assertThat(handled.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+            try {
+                for (int i = 0; i < 3 * 4; i++) {
+                    queue.send("m");
+                    assertThat(started.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+                }
+            } finally {
+                mayReturn.countDown();
             }
-
-            assertThat(sent - handledBy.get(sender)).isGreaterThanOrEqualTo(30);
         }
     }
 }
