@@ -94,7 +94,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** The last request that was made while the worker held nothing. If it gets no message, the worker is idle. */
     private @Nullable LeaseRequest idleCheck;
 
-    /** When to look for prefetched messages that have waited too long. */
+    /** When to look for prefetched messages, or the requests of a fixed prefetch, that have waited too long. */
     private final Deadline prefetchCheck = new Deadline();
 
     /** The earliest {@link #tick} that was requested. */
@@ -550,7 +550,11 @@ final class WorkerMachine<M extends HeldMessage> {
         requests.tick(now);
         tenants.tick(now);
         if (prefetchCheck.expire(now)) {
-            releaseStalePrefetch(now);
+            if (prefetch.isAutomatic()) {
+                releaseStalePrefetch(now);
+            } else if (freeSlots() == 0 && queueIsEmpty) { // see onQueueState
+                requests.cancelOlderThan(prefetch.patienceNanos() / 2, now);
+            }
         }
         if (extensions.pollCheck(now)) {
             enforceMaxRun(now);
@@ -735,12 +739,14 @@ final class WorkerMachine<M extends HeldMessage> {
         int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
         int ahead = Math.max(0, window - buffer.followers() * batchSize);
         int wanted = forSlots + ahead - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
+        // A free handler elsewhere may get the ready message first, and then also deserves the next one.
+        boolean onlyReady = !prefetch.isAutomatic() && freeSlots() == 0 && sizing.isDrained() && requests.isEmpty();
         for (int max = sizing.next(wanted, forSlots, window, concurrency, requests.size());
                 max > 0;
                 max = sizing.next(wanted, forSlots, window, concurrency, requests.size())) {
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
-            request(max, waitNanos, max > forSlots, window, now);
+            request(max, onlyReady ? 0 : waitNanos, max > forSlots, window, now);
             if (suspects.areLimited()) {
                 return;
             }
@@ -759,7 +765,8 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void requestTick(long now) {
-        if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
+        if (!prefetchCheck.isSet()
+                && (prefetch.isAutomatic() ? buffer.endsWithPrefetched() : freeSlots() == 0 && !requests.isEmpty())) {
             prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));

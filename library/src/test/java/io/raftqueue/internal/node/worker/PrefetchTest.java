@@ -76,6 +76,36 @@ class PrefetchTest {
         assertThat(worker.maxUnstarted).isLessThanOrEqualTo(16);
     }
 
+    /** Several requests are open at the end of a backlog, and on a long link. */
+    @ParameterizedTest
+    @CsvSource({"2", "20"})
+    void busyWorkerWithdrawsTheRequestsOfItsFixedPrefetch(int roundTripMillis) {
+        queue.send(604, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(4).prefetch(50), roundTripMillis, QUICK);
+        worker.handlingNanos = message -> (message.id() <= 600 ? QUICK : Duration.ofMinutes(1)).toNanos();
+        queue.runUntil(() -> queue.acked == 600);
+
+        queue.runFor(Duration.ofMillis(300));
+
+        assertThat(worker.running()).isEqualTo(4);
+        assertThat(queue.waitingRequests()).isZero();
+    }
+
+    @Test
+    void busyWorkerDoesNotWaitForAMessageThatAnotherWorkerHasLeased() {
+        queue.send(1, 100);
+        SimulatedWorker busy = worker(WorkerOptions.of(1).prefetch(50), 20, Duration.ofMinutes(1));
+        queue.runFor(SECOND);
+        queue.send(1, 100);
+        busy.report(busy.machine::tick);
+        worker(WorkerOptions.of(1), 2, Duration.ofMinutes(1));
+
+        queue.runFor(Duration.ofMillis(30));
+
+        assertThat(busy.leaseRequests).isEqualTo(2);
+        assertThat(queue.waitingRequests()).isZero();
+    }
+
     @Test
     void acksOfATrickleShareCommands() {
         SimulatedWorker worker = worker(WorkerOptions.of(64), 0, QUICK);

@@ -110,6 +110,7 @@ final class SimulatedWorker {
     private final long maxRunNanos;
     private final int batchSize;
     private final Duration drain;
+    private final boolean fixedPrefetch;
     private final Set<Task<Leased>> running = new HashSet<>();
     private final Set<Long> overdueIds = new HashSet<>();
     private final Set<Long> succeededIds = new HashSet<>();
@@ -161,6 +162,7 @@ final class SimulatedWorker {
         this.queue = queue;
         this.batchSize = batchSize;
         this.drain = options.drain();
+        this.fixedPrefetch = options.prefetch() > 0;
         this.machine = new WorkerMachine<>(options, batchSize, fill.toNanos(), host.quarantine);
         queue.after(0, () -> report(machine::start));
     }
@@ -184,6 +186,7 @@ final class SimulatedWorker {
         if (deferred != null) {
             deferred.add(event);
         } else if (!crashed) {
+            machine.onQueueState(!fixedPrefetch || queue.hasReady());
             event.accept(queue.now());
             machine.takeEffects().forEach(this::perform);
             maxUnstarted = Math.max(maxUnstarted, unstarted.size());
