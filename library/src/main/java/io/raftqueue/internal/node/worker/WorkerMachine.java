@@ -572,6 +572,7 @@ final class WorkerMachine<M extends HeldMessage> {
                 invocation -> invocation.prefetched && now - invocation.arrivedAt >= patience);
         if (!stale.isEmpty()) {
             prefetch.restart();
+            requests.cancelOlderThan(0, now); // each of them would lease these messages again
             release(stale, now);
         }
     }

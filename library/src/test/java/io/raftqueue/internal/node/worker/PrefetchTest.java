@@ -92,6 +92,19 @@ class PrefetchTest {
     }
 
     @Test
+    void busyWorkerDoesNotPrefetchAgainWhatItHasReleased() {
+        queue.send(604, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(4), 20, QUICK);
+        worker.handlingNanos = message -> (message.id() <= 600 ? QUICK : Duration.ofMinutes(1)).toNanos();
+        queue.runFor(SECOND);
+
+        queue.send(1, 100);
+        queue.runFor(Duration.ofSeconds(5));
+
+        assertThat(worker.released).isEqualTo(1);
+    }
+
+    @Test
     void busyWorkerDoesNotWaitForAMessageThatAnotherWorkerHasLeased() {
         queue.send(1, 100);
         SimulatedWorker busy = worker(WorkerOptions.of(1).prefetch(50), 20, Duration.ofMinutes(1));

@@ -76,7 +76,7 @@ class WorkerPrefetchLimitsTest {
         worker.pass(ofMillis(249));
         assertThat(worker.actions()).isEmpty();
         worker.pass(ofMillis(1));
-        assertThat(worker.actions()).containsExactly("release 5 6 7 8");
+        assertThat(worker.actions()).containsExactly("cancel", "release 5 6 7 8");
 
         worker.confirm();
         while (!worker.requests.isEmpty()) {
