@@ -66,26 +66,13 @@ public final class Standby {
 
     /** Ends the wait, unless a request has been accepted. Any thread may call it. */
     public void cancel() {
-        if (tryEnd()) {
-            pool.discard(connection);
+        synchronized (this) {
+            if (timeout != null) {
+                return;
+            }
+            ended = true;
         }
-    }
-
-    /** Returns true to at most one thread, which then owns the connection. */
-    private synchronized boolean tryEnd() {
-        if (ended || timeout != null) {
-            return false;
-        }
-        ended = true;
-        return true;
-    }
-
-    /** Returns the connection to its pool, instead of {@link #await}. No other thread may have been given this standby. */
-    public void release() {
-        pool.onStandbyEnded(this);
-        if (tryEnd()) {
-            pool.release(connection, true);
-        }
+        pool.discard(connection);
     }
 
     /**

@@ -117,46 +117,6 @@ class ConnectionPoolTest {
     }
 
     @Test
-    void releasedStandbyLeavesItsConnectionIdle() throws Exception {
-        try (Socket client = connect()) {
-            pool.standBy().release();
-            var body = threads.submit(() -> get(pool, LONG_TIMEOUT_MILLIS, 0));
-            respond(client, HELLO);
-
-            assertThat(body.get()).isEqualTo("hello");
-        }
-    }
-
-    /** A failover or an eviction may have found the standby just before it was released. */
-    @Test
-    void lateCancellationSparesTheNextRequestOfAReleasedConnection() throws Exception {
-        try (Socket client = connect()) {
-            Standby released = pool.standBy();
-            released.release();
-            var body = threads.submit(() -> get());
-            ResponseHead.line(client.getInputStream());
-            ResponseHead.fields(client.getInputStream());
-
-            released.cancel();
-
-            client.getOutputStream().write(HELLO.getBytes(ISO_8859_1));
-            assertThat(body.get()).isEqualTo("hello");
-        }
-    }
-
-    @Test
-    void cancelledStandbyReturnsNoConnection() throws Exception {
-        try (Socket unused = connect()) {
-            Standby standby = pool.standBy();
-            pool.failOver();
-
-            standby.release();
-
-            assertThat(pool.standBy()).isNull();
-        }
-    }
-
-    @Test
     void standbyWritesNothingAfterUnsolicitedBytes() throws Exception {
         try (Socket client = connect()) {
             Standby standby = pool.standBy();

@@ -41,9 +41,8 @@ final class Lane {
     /** The threads that serve this lane. Those without a request in flight are waiting for the next one. */
     int senders;
 
-    /** The thread that waits for the next response, if any. It counts as a sender once it has a request. */
-    @Nullable
-    LaneReader reader;
+    /** The threads that wait for the next response, newest first. One counts as a sender once it has a request. */
+    final ArrayDeque<LaneReader> readers = new ArrayDeque<>();
 
     private final Servers servers;
     private long waitingBytes;
@@ -63,10 +62,13 @@ final class Lane {
     /** The number of calls to wait for, until {@link #lingerDeadline}. */
     private int expected = 1;
 
+    /** The number of calls that the latest caller submitted together. */
+    private int submitted = 1;
+
     private long lingerDeadline;
     private long respondedAt;
 
-    /** For how many more responses the lane serves slow handlers; see {@link #onHandlerReturned}. */
+    /** For how many more responses the lane serves slow handlers; see {@link #onSubmitted}. */
     private int slowResponses;
 
     Lane(Servers servers, Condition ready, Condition progress) {
@@ -107,11 +109,13 @@ final class Lane {
     }
 
     /**
-     * Records a call that has arrived together with its worker's next lease. Such a worker is idle until the response. If it has
-     * missed the linger, its kind gains nothing from one, and would wait for the request in flight as well.
+     * Records a call that was submitted as one of this many. A worker that submits its acks with its next lease is idle until the
+     * response. If it has missed the linger, its kind gains nothing from one, and would wait for the request in flight as well.
      */
-    void onHandlerReturned(CommandCall call, long now) {
-        if (call.command instanceof DeliveryCommand.Lease lease
+    void onSubmitted(CommandCall call, int together, long now) {
+        submitted = together;
+        if (together > 1
+                && call.command instanceof DeliveryCommand.Lease lease
                 && lease.max() == 1
                 && !inFlight.isEmpty()
                 && now - respondedAt > MAX_LINGER_NANOS) {
@@ -171,28 +175,35 @@ final class Lane {
     }
 
     /**
-     * Whether the only call is a small send that needs no fence, so that its caller can write it for the {@link #reader}.
-     * An ack would leave without the lease that usually follows it, and an interrupted caller would close the connection.
+     * Whether only the latest caller's calls wait, are small and need no fence, so that it can write them for the newest reader.
+     * A lone ack would leave without the lease that usually follows it, and an interrupted caller would close the connection.
      */
     boolean isWritableByCaller(CallOrder order, long now) {
-        return reader != null
-                && reader.server == servers.current()
+        return hasReader(servers.current())
                 && inFlight.isEmpty()
-                && waiting.size() == 1
-                && waiting.element().isSend()
+                && waiting.size() == submitted
+                && (submitted > 1 || waiting.element().isSend())
                 && !Thread.currentThread().isInterrupted()
                 && waitingBytes <= Standby.MAX_BODY_BYTES
                 && session.isOpen(servers.binding.epoch().number())
                 && nanosUntilReady(order, false, now) == 0;
     }
 
-    boolean needsReader(int server) {
-        return isIdle() && (reader == null || reader.server != server);
+    private boolean hasReader(int server) {
+        return !readers.isEmpty() && readers.element().server == server;
     }
 
-    /** Whether nothing is queued or in flight, and the next call will be sent alone. */
+    /**
+     * A caller often calls again before its reader has returned from the callback, which may also block. So two readers take
+     * turns. Only a thread whose last request came from a caller's write stays as the second, because it costs a connection.
+     */
+    boolean needsReader(int server, boolean wasReader) {
+        return !hasReader(server) || (wasReader && readers.size() == 1);
+    }
+
+    /** Whether nothing is queued or in flight, and the next caller need not wait for others. */
     boolean expectsLoneCall() {
-        return isIdle() && expected == 1 && unfenced == null;
+        return isIdle() && expected <= submitted && unfenced == null;
     }
 
     /** Whether a sender should stay although nothing is ready, because callers are about to call again. */

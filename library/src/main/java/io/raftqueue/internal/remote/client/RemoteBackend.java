@@ -308,13 +308,12 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         } else if (call.command.unwrap() instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
             // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
             // this thread's sends too.
-            boolean unused = sender.add(call);
+            boolean unused = sender.add(List.of(call));
         }
     }
 
     private void send(List<CommandCall> together) {
-        RequestSender sender = requests.commands();
-        if (!(together.size() == 1 ? sender.add(together.get(0)) : sender.addTogether(together))) {
+        if (!requests.commands().add(together)) {
             together.forEach(call -> call.reject(lifecycle.isStopped() ? closedException() : recoveryException()));
         }
     }

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -36,8 +37,9 @@ import org.slf4j.LoggerFactory;
  * oldest of the lane, retries it if necessary, and completes its callers. It does so without the lock, because callers
  * add commands while holding their own locks.
  *
- * <p>When a lane becomes idle, its last thread stays as its {@link LaneReader}. The next caller then writes its own
- * request, so that a lone call wakes no thread on its way to the server.
+ * <p>When a lane becomes idle, its last thread stays as a {@link LaneReader}. The next caller then writes its own
+ * request, so that a lone send, or an ack with its lease, wakes no thread on its way to the server. The caller does not
+ * read the response itself, because an interrupt would then close the connection, and the read could outlast its timeout.
  */
 final class RequestSender {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
@@ -93,59 +95,41 @@ final class RequestSender {
     }
 
     /**
-     * Adds a call that {@code OpenCalls} has admitted. Returns false if the sender is closed or discarded. Never
-     * blocks or completes a caller.
+     * Adds a call that {@code OpenCalls} has admitted, or a worker's acks and its next lease, between which no request can
+     * leave. Returns false if the sender is closed or discarded. Never blocks or completes a caller.
      */
-    boolean add(CommandCall call) {
-        LaneReader reader;
-        LaneRequest request;
-        lock.lock();
-        try {
-            if (isStopped()) {
-                return false;
-            }
-            call.enqueue();
-            long now = clock.nanoTime();
-            Lane lane = order.assign(call, now);
-            reader = lane.reader;
-            request = lane.isWritableByCaller(order, now) ? lane.start(order, now) : null;
-            if (reader == null || request == null) {
-                if (call.dependencies != null) {
-                    wakeAll(now);
-                } else if (lane.isAffectedBy(call)) {
-                    wake(lane, now);
-                }
-                return true;
-            }
-            lane.reader = null;
-            lane.senders++;
-            reader.request = request;
-            request.exchange.server = reader.server; // the current one may have just changed
-            boolean unused = request.exchange.beginIo(reader.thread); // nobody has aborted a new request
-        } finally {
-            lock.unlock();
-        }
-        reader.write(servers, request);
-        return true;
-    }
-
-    /** Like {@link #add}, for a worker's acks and its next lease. No request can leave between them. */
-    boolean addTogether(List<CommandCall> calls) {
+    boolean add(List<CommandCall> calls) {
+        LaneReader reader = null;
         lock.lock();
         try {
             if (isStopped()) {
                 return false;
             }
             long now = clock.nanoTime();
+            Lane lane = lanes.get(0);
             for (CommandCall call : calls) {
                 call.enqueue();
-                order.assign(call, now).onHandlerReturned(call, now);
+                lane = order.assign(call, now);
+                lane.onSubmitted(call, calls.size(), now);
             }
-            wakeAll(now);
-            return true;
+            LaneRequest request = lane.isWritableByCaller(order, now) ? lane.start(order, now) : null;
+            if (request != null) {
+                reader = lane.readers.pop();
+                reader.assign(request);
+                lane.senders++;
+            }
+            if (calls.size() > 1 || calls.get(0).dependencies != null) {
+                wakeAll(now);
+            } else if (lane.isAffectedBy(calls.get(0))) {
+                wake(lane, now);
+            }
         } finally {
             lock.unlock();
+            if (reader != null) {
+                reader.write(servers);
+            }
         }
+        return true;
     }
 
     boolean isIdle() {
@@ -236,8 +220,8 @@ final class RequestSender {
     private void serve(Lane lane) {
         try {
             boolean again = work(lane, null);
-            while (again) {
-                LaneRequest request = awaitResponse(lane);
+            for (boolean wasReader = false; again; wasReader = true) {
+                LaneRequest request = awaitResponse(lane, wasReader);
                 again = request != null && work(lane, request);
             }
         } catch (RuntimeException | Error e) {
@@ -248,7 +232,7 @@ final class RequestSender {
 
     /**
      * Sends requests while there are any, as one of the lane's senders. Returns whether it stopped after a lone
-     * send, so that another is likely.
+     * send or an ack with its lease, so that another is likely.
      *
      * @param given the request to begin with, if this thread has been given one
      */
@@ -265,7 +249,7 @@ final class RequestSender {
                 sending = !leaveIf(lane, Lane::expectsLoneCall);
                 ClientThreads.releaseCallback(!sending);
                 if (!sending) {
-                    return request.calls.get(0).isSend();
+                    return request.calls.size() > 1 || request.calls.get(0).isSend();
                 }
             }
             return false;
@@ -292,59 +276,31 @@ final class RequestSender {
     }
 
     /**
-     * Makes this thread the lane's reader, unless it has one. Returns the request that the thread was given, whose
+     * Makes this thread a reader of the lane, if it needs one. Returns the request that the thread was given, whose
      * response has then usually begun, or null if the wait has ended without one.
      */
-    private @Nullable LaneRequest awaitResponse(Lane lane) {
-        LaneReader reader = becomeReader(lane);
-        if (reader == null) {
-            return null;
-        }
-        boolean written = reader.connection.await();
-        LaneRequest request;
-        lock.lock();
-        try {
-            request = reader.request;
-            if (lane.reader == reader) {
-                lane.reader = null;
-            }
-        } finally {
-            lock.unlock();
-        }
-        if (request != null && written) {
-            request.exchange.written = reader.connection;
-        } else if (request != null) {
-            boolean unused = request.exchange.endIo();
-        }
-        return request;
-    }
-
-    /** Takes the connection without the lock, because that may check its socket or start a DNS lookup. */
-    private @Nullable LaneReader becomeReader(Lane lane) {
+    private @Nullable LaneRequest awaitResponse(Lane lane, boolean wasReader) {
         int server = servers.current();
-        Standby connection = needsReader(lane, server) ? servers.standBy(server) : null;
+        boolean needed =
+                locked(() -> !isStopped() && order.carriesSmallCalls(lane) && lane.needsReader(server, wasReader));
+        // Without the lock, because taking a connection may check its socket or start a DNS lookup.
+        Standby connection = needed ? servers.standBy(server) : null;
         if (connection == null) {
             return null;
         }
-        lock.lock();
-        try {
-            if (!needsReader(lane, server)) {
-                connection.release();
-                return null;
-            } else if (lane.reader != null) {
-                lane.reader.connection.cancel();
-            }
-            lane.reader = new LaneReader(connection, server);
-            return lane.reader;
-        } finally {
-            lock.unlock();
+        var reader = new LaneReader(connection, server);
+        if (!locked(() -> !isStopped() && lane.readers.offerFirst(reader))) {
+            connection.cancel();
         }
+        boolean written = connection.await();
+        boolean unused = locked(() -> lane.readers.remove(reader));
+        return reader.takeOver(written);
     }
 
-    private boolean needsReader(Lane lane, int server) {
+    private boolean locked(BooleanSupplier action) {
         lock.lock();
         try {
-            return !isStopped() && order.carriesSmallCalls(lane) && lane.needsReader(server);
+            return action.getAsBoolean();
         } finally {
             lock.unlock();
         }
@@ -739,9 +695,7 @@ final class RequestSender {
             for (Lane lane : lanes) {
                 unsent.addAll(lane.waiting);
                 lane.waiting.clear();
-                if (lane.reader != null) {
-                    lane.reader.connection.cancel();
-                }
+                lane.readers.forEach(reader -> reader.connection.cancel());
                 lane.ready.signalAll();
                 lane.progress.signalAll();
             }

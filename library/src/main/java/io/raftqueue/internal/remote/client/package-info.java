@@ -5,7 +5,7 @@
  * <ul>
  *   <li>Commands: {@code CallOrder} assigns each {@code CommandCall} to a {@code Lane}, which batches calls into
  *       {@code LaneRequest}s and numbers them with its {@code LaneSession}. {@code RequestSender} has the lock and the
- *       threads, and retries.
+ *       threads, and retries. The caller of an idle lane writes its own request, for a {@code LaneReader}.
  *   <li>Waiting: {@code Demands} decides which long polls carry what the client can take from each queue, and
  *       {@code DemandPolls} sends them. {@code QueueWatcher} is the fallback for clusters before 0.6.0.
  *       {@code OutcomePolls} looks up, or waits for, the outcomes of many messages at once.
@@ -16,7 +16,7 @@
  * </ul>
  *
  * <p>Each request in flight has a thread, which receives the response and completes the callers. The only user code that
- * runs on these threads is the token supplier.
+ * runs on these threads is the token supplier, and the callback of a lone call once the lane no longer needs its thread.
  *
  * <p>Invariants, and the tests that check them:
  *

@@ -369,7 +369,7 @@ class LaneTest extends LaneFixture {
     @ParameterizedTest
     @CsvSource({"4096, true", "4097, false"})
     void callerWritesAtMostFourKibibytes(int bytes, boolean writes) {
-        lane.reader = new LaneReader(null, 0);
+        lane.readers.push(new LaneReader(null, 0));
         lane.add(send("q", bytes));
 
         assertThat(lane.isWritableByCaller(order, now)).isEqualTo(writes);
@@ -388,12 +388,12 @@ class LaneTest extends LaneFixture {
                 "interrupt"
             })
     void callerDoesNotWriteWith(String obstacle) {
-        lane.reader = new LaneReader(null, 0);
+        lane.readers.push(new LaneReader(null, 0));
         servers.roundTrips.add(6 * MILLISECOND);
         CommandCall call = send("q");
         switch (obstacle) {
-            case "no reader" -> lane.reader = null;
-            case "another server" -> lane.reader = new LaneReader(null, 1);
+            case "no reader" -> lane.readers.clear();
+            case "another server" -> lane.readers.push(new LaneReader(null, 1));
             case "request in flight" -> start(send("q"));
             case "two calls" -> lane.add(send("q"));
             case "ack" -> call = ack("q");
@@ -410,13 +410,14 @@ class LaneTest extends LaneFixture {
     }
 
     @Test
-    void idleLaneNeedsOneReaderForItsServer() {
-        assertThat(lane.needsReader(0)).isTrue();
-        lane.reader = new LaneReader(null, 0);
-        assertThat(lane.needsReader(0)).isFalse();
-        assertThat(lane.needsReader(1)).isTrue();
-        lane.add(send("q"));
-        assertThat(lane.needsReader(1)).isFalse();
+    void laneNeedsOneReaderForItsServerAndKeepsASecond() {
+        assertThat(lane.needsReader(0, false)).isTrue();
+        lane.readers.push(new LaneReader(null, 0));
+        assertThat(lane.needsReader(0, false)).isFalse();
+        assertThat(lane.needsReader(0, true)).isTrue();
+        lane.readers.push(new LaneReader(null, 0));
+        assertThat(lane.needsReader(0, true)).isFalse();
+        assertThat(lane.needsReader(1, false)).isTrue();
     }
 
     @Test
@@ -460,9 +461,9 @@ class LaneTest extends LaneFixture {
         lane.add(lease);
         long late = now + 3 * MILLISECOND;
 
-        lane.onHandlerReturned(lease, now + 2 * MILLISECOND);
+        lane.onSubmitted(lease, 2, now + 2 * MILLISECOND);
         assertThat(lane.nanosUntilReady(order, false, late)).isEqualTo(Lane.NEVER);
-        lane.onHandlerReturned(lease, late);
+        lane.onSubmitted(lease, 2, late);
         assertThat(lane.nanosUntilReady(order, false, late)).isZero();
 
         lane.resolve(first, false);
