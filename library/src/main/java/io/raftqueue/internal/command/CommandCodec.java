@@ -388,7 +388,7 @@ public final class CommandCodec {
          */
         List<MessageBody> next(int messages, WireReader in, ObjIntConsumer<MessageBody> visitor) {
             int first = next;
-            List<MessageBody> decoded = new ArrayList<>(1);
+            List<MessageBody> decoded = new ArrayList<>(Math.min(messages, EAGER_DECODE_LIMIT));
             for (int i = 0; i < messages; i++) {
                 MessageBody message = next(in);
                 visitor.accept(message, i);

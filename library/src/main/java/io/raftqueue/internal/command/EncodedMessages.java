@@ -132,7 +132,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
                     options[ALL * at + index] = in.getNumber("option of a message");
                 }
             }
-            List<OutgoingMessage> decoded = new ArrayList<>(1);
+            List<OutgoingMessage> decoded = new ArrayList<>(Math.min(count, CommandCodec.EAGER_DECODE_LIMIT));
             List<MessageBody> messages = bodies.next(count, in, (message, at) -> {
                 OutgoingMessage sending = withOptions(message, options, at);
                 if (count <= CommandCodec.EAGER_DECODE_LIMIT) { // otherwise the object is created only for validation
