@@ -1,7 +1,6 @@
 <!-- The stack of the OwnStack example: stock JGroups on free loopback ports, with FORK on top. -->
 <config xmlns="urn:org:jgroups">
-    <TCP bind_addr="127.0.0.1" bind_port="0" diag.enabled="false" tcp_nodelay="true" non_blocking_sends="true"
-         bundler_type="per-destination" bundler.use_single_sender_thread="false" enable_suspect_events="true"/>
+    <TCP bind_addr="127.0.0.1" bind_port="0" diag.enabled="false" tcp_nodelay="true" non_blocking_sends="true"/>
     <!-- Finds the channels in this JVM. Across machines, use TCPPING, DNS_PING or JDBC_PING2. -->
     <LOCAL_PING/>
     <MERGE3/>

@@ -119,6 +119,7 @@ public record StackXml(String location) implements StackSource {
             properties.put(BIND_ADDRESS, InetAddress.getLoopbackAddress().getHostAddress());
             properties.put(BIND_PORT, String.valueOf(endpoint.bind().port()));
         } else {
+            SynchronizedBundler.replaceStock(properties);
             defaultToEndpoint(properties, endpoint);
             defaultToTransport(xml.getProtocolStack(), properties.getOrDefault(BIND_ADDRESS, ANY_ADDRESS));
         }
