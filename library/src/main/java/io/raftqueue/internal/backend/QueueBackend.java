@@ -262,9 +262,6 @@ public interface QueueBackend extends AutoCloseable {
         return clock().nanoTime() + TimeUnit.SECONDS.toNanos(3);
     }
 
-    /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
-    List<String> notReady();
-
     /** Describes the state of this backend in one line, for exception messages. */
     String describeState();
 

@@ -55,16 +55,6 @@ public record VoterStatus(int target, List<Member> members, List<Change> changes
         return members.stream().filter(m -> m.id().equals(id)).findFirst().orElse(null);
     }
 
-    /** Returns the ids of the voters that are not live, if the live ones are no majority; otherwise none. */
-    public List<String> awaited() {
-        return toleratedFailures() >= 0
-                ? List.of()
-                : members.stream()
-                        .filter(m -> m.duty() == Duty.VOTER && !m.live())
-                        .map(Member::id)
-                        .toList();
-    }
-
     /** Returns how many more voters may fail before the majority is lost; negative if it is lost. */
     public int toleratedFailures() {
         List<Member> voters =

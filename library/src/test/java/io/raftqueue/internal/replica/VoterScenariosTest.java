@@ -12,6 +12,7 @@ import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
+import io.raftqueue.internal.spi.VoterStatus;
 import io.raftqueue.internal.spi.VoterStatus.Duty;
 import java.util.ArrayList;
 import java.util.List;
@@ -226,7 +227,11 @@ class VoterScenariosTest {
 
         fleet.start(fleet.node(1));
         fleet.advance(4);
-        assertThat(fleet.voterStatus(fleet.node(1)).awaited()).containsExactlyInAnyOrder("node0", "node2");
+        assertThat(fleet.voterStatus(fleet.node(1)).toleratedFailures()).isNegative();
+        assertThat(fleet.voterStatus(fleet.node(1)).members())
+                .filteredOn(member -> member.duty() == VoterStatus.Duty.VOTER && !member.live())
+                .extracting(VoterStatus.Member::id)
+                .containsExactlyInAnyOrder("node0", "node2");
         fleet.start(fleet.node(2));
 
         assertThat(fleet.voters()).containsExactlyInAnyOrderElementsOf(LISTED);

@@ -698,7 +698,7 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
         return servers.lastError().isEmpty();
     }
 
-    @Override
+    /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
     public List<String> notReady() {
         healthWantedUntil = clock.nanoTime() + HEALTH_CHECKS_NANOS;
         checkHealth();

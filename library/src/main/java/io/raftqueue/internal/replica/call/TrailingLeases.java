@@ -59,7 +59,7 @@ public final class TrailingLeases {
     /** Passes the leases to the session, in their order. */
     public void release() {
         for (Submission call = held.poll(); call != null; call = held.poll()) {
-            session.accept(call);
+            session.accept(call); // before the flag is cleared: the session must not take this lease for a refill
             call.trailsSends = false;
         }
     }

@@ -5,7 +5,6 @@ import io.raftqueue.internal.backend.QueueBackend;
 import io.raftqueue.internal.backend.WorkerActivity;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.ClusterMember;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -35,11 +34,6 @@ public interface Replica extends QueueBackend, ClusterMember {
 
     /** See {@link io.raftqueue.internal.spi.InternalNode#limitStay}. */
     default void limitStay(long deadlineNanos) {}
-
-    @Override
-    default List<String> notReady() {
-        return status().notReady();
-    }
 
     @Override
     default String describeState() {

@@ -274,11 +274,6 @@ final class SimulatedClientBackend implements ClientBackend {
     }
 
     @Override
-    public List<String> notReady() {
-        return List.of();
-    }
-
-    @Override
     public List<ReplicatedQueueStats> allQueueStats() {
         return stats.all();
     }
