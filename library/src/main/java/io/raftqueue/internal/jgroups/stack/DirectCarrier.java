@@ -12,20 +12,20 @@ import org.jgroups.annotations.MBean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The carrier above {@link RaftPortTransport}. It addresses peers physically, so Raft waits for no view, and bypasses
+ * The carrier above {@link PortTransport}. It addresses peers physically, so Raft waits for no view, and bypasses
  * retransmission and flow control, which Raft does itself. Messages cross the stack on the caller's thread,
  * except bulk data on a user's stack: encrypting a large batch on the Raft thread would delay heartbeats.
  */
 @MBean(description = "Carries RaftQueue's messages to Raft addresses")
 final class DirectCarrier extends Carrier {
-    private final RaftPortTransport transport;
+    private final PortTransport transport;
     private final PeerConnections connections;
     private final PeerPort.Listener receiver;
     private final boolean shipped;
     private final Map<String, FrameSender> bulkSenders = new ConcurrentHashMap<>();
 
     DirectCarrier(
-            RaftPortTransport transport, PeerConnections connections, PeerPort.Listener receiver, boolean shipped) {
+            PortTransport transport, PeerConnections connections, PeerPort.Listener receiver, boolean shipped) {
         this.transport = transport;
         this.connections = connections;
         this.receiver = receiver;

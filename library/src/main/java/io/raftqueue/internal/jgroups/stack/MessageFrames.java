@@ -36,7 +36,7 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JGroups message in a frame of {@link RaftPortTransport}. JGroups' own decoder is not used, because it deserializes
+ * A JGroups message in a frame of {@link PortTransport}. JGroups' own decoder is not used, because it deserializes
  * Java objects and instantiates any class that the sender names.
  *
  * <pre>

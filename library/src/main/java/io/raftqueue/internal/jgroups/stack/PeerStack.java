@@ -62,7 +62,7 @@ public final class PeerStack implements NodeStack {
         try {
             List<Protocol> protocols = protocolsOf(channel);
             StackRules.checkSettings(protocols);
-            Carrier carrier = protocols.get(0) instanceof RaftPortTransport transport
+            Carrier carrier = protocols.get(0) instanceof PortTransport transport
                     ? transport.listen(endpoint, receiver, source.equals(StackXml.SHIPPED))
                     : new ViewCarrier(endpoint, receiver);
             var stack = new PeerStack(channel, carrier, source.group());

@@ -37,7 +37,7 @@ final class StackRules {
     /** @param protocols from the transport up */
     static void checkProtocols(List<Class<?>> protocols, boolean tls) {
         Class<?> transport = protocols.get(0);
-        boolean raftPort = transport == RaftPortTransport.class;
+        boolean raftPort = PortTransport.class.isAssignableFrom(transport);
         if (!TP.class.isAssignableFrom(transport)) {
             throw refusal("begins with " + transport.getSimpleName() + ": put a transport such as TCP first");
         }
@@ -61,7 +61,7 @@ final class StackRules {
         if (tls && !raftPort) {
             throw refusal("uses " + transport.getSimpleName()
                     + ", which the node's certificates (" + NodeOption.TLS + ") cannot protect: use "
-                    + RaftPortTransport.class.getName()
+                    + PortTransport.XML_NAME
                     + " as the transport in an XML stack, or leave them out and encrypt in the stack");
         }
         if (!raftPort && protocols.stream().noneMatch(GMS.class::isAssignableFrom)) {

@@ -96,7 +96,7 @@ public sealed interface StackSource permits StackXml, StackSource.Given, StackSo
                 throw new IllegalStateException(
                         "the main channel of the ForkChannel is not connected: connect it first");
             }
-            if (protocols.get(0) instanceof RaftPortTransport) {
+            if (protocols.get(0) instanceof PortTransport) {
                 throw new IllegalStateException(
                         "the node must create RaftPortTransport itself: pass the XML to jgroupsStack(..) instead of a channel");
             }

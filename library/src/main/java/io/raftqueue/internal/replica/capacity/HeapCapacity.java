@@ -68,8 +68,7 @@ public final class HeapCapacity implements AutoCloseable {
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Users may have configured this logger under the name that earlier releases gave it. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.internal.replica.call.HeapCapacity");
+    private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private final MemoryLimits ownLimits;
